@@ -24,6 +24,7 @@ export const TESTS = {
       'simulation/tasks',
       'cluster/simulation',
       'workforce/simulation',
+      'workforce/crash-spread',
       'workforce/load',
       'workforce/scoreboard',
     ),

@@ -19,6 +19,7 @@ import { GROUP_COMMIT_MUTANTS } from './group-commit.js';
 import { GUARDIAN_MUTANTS } from './guardian.js';
 import { GUARDIAN_CODE_MUTANTS } from './guardian-code.js';
 import { HOLDER_MUTANTS } from './holder.js';
+import { MEMBER_GUARDIAN_MUTANTS } from './member-guardians.js';
 import type { Mutant } from './mutant.js';
 import { ONCE_MUTANTS } from './once.js';
 import { PARTIAL_OUTAGE_MUTANTS } from './partial-outage.js';
@@ -54,6 +55,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PROOF_MUTANTS,
   ...SLOW_MUTANTS,
   ...CLUSTER_MUTANTS,
+  ...MEMBER_GUARDIAN_MUTANTS,
   ...PEERS_MUTANTS,
   ...WORKFORCE_MUTANTS,
   ...TASK_FAILURE_MUTANTS,

@@ -1,7 +1,7 @@
 /**
  * The scoreboard of the rule for dead tasks. A change that helps in one situation tends to harm in another, so judge it
  * by all of them. Each row has upper limits, and a figure that it omits must be 0. The limits on `dead` and `twice` are
- * the rule's known prices.
+ * the rule's known prices. Workers with a guardian and `wake` have the same limits.
  */
 import { promiseHooks } from 'node:v8';
 import { beforeEach, expect, test, vi } from 'vitest';
@@ -9,8 +9,21 @@ import { importBundled } from '../../../support/simulation/build.js';
 import type * as Situations from '../../../support/simulation/tasks/workforce/situations.js';
 import type { Score } from '../../../support/simulation/tasks/workforce/supervised-pools.js';
 
-const { HOUR, MINUTE, SECOND, SupervisedPools, beside, closing, crasher, family, killed, large, lone, outages } =
-  await importBundled<typeof Situations>('test/support/simulation/tasks/workforce/situations.ts');
+const {
+  HOUR,
+  MINUTE,
+  PROTECTED,
+  SECOND,
+  SupervisedPools,
+  beside,
+  closing,
+  crasher,
+  family,
+  killed,
+  large,
+  lone,
+  outages,
+} = await importBundled<typeof Situations>('test/support/simulation/tasks/workforce/situations.ts');
 
 const SEED = Number(process.env.SIMULATION_SEED ?? 1);
 const EXITS = { exitsOnLoss: true };
@@ -92,11 +105,16 @@ beforeEach(() => {
   return () => hooks.mockRestore();
 });
 
-test.each(ROWS)('%s', async (_, play, limits) => {
-  const score = await play(SEED);
+test.each(ROWS)('%s', async (_, play, limits) => expectWithin(await play(SEED), limits));
+
+test.each(ROWS)('with guardians: %s', async (_, play, limits) =>
+  expectWithin(await play(SEED, { protectionOf: () => PROTECTED }), limits),
+);
+
+function expectWithin(score: Score, limits: Partial<Score>): void {
   const exceeded = Object.entries(score).filter(([name, figure]) => figure > (limits[name as keyof Score] ?? 0));
   expect(exceeded, `SIMULATION_SEED=${SEED} scores ${JSON.stringify(score)}`).toEqual([]);
-});
+}
 
 // With some seeds, the culprit happens to run alone, and is dead before any turns.
 test.each([1, 2, 3])('neighbours that never end outlive a task that keeps crashing (seed %d)', async (seed) => {

@@ -1,11 +1,13 @@
 /** The kinds of situation in which the rule for dead tasks is scored. */
 
 import { NO_FAULT } from '../../../required-faults.js';
+import { PROTECTED } from '../cluster/guardians.js';
 import { HOUR, MINUTE, type Score, type Script, SECOND, type Setup, SupervisedPools } from './supervised-pools.js';
 
-export { HOUR, MINUTE, SECOND, SupervisedPools };
+export { HOUR, MINUTE, PROTECTED, SECOND, SupervisedPools };
 
-export type Situation = (seed: number) => Promise<Score>;
+/** @param common applies to all situations of a run */
+export type Situation = (seed: number, common?: Setup) => Promise<Score>;
 
 interface Options extends Setup {
   readonly maxDeaths?: number;
@@ -29,8 +31,8 @@ export const crasher = (seconds: number): Script => ({ ms: seconds * SECOND, cra
 
 /** Healthy tasks, of which only two fit in memory. */
 export function large(count: number, ms: number, options: Options = {}): Situation {
-  return async (seed) => {
-    const sim = new SupervisedPools(seed, options);
+  return async (seed, common) => {
+    const sim = new SupervisedPools(seed, { ...common, ...options });
     await sim.submitMany(count, { ms, isLarge: true }, { maxDeaths: options.maxDeaths });
     return sim.score();
   };
@@ -39,8 +41,12 @@ export function large(count: number, ms: number, options: Options = {}): Situati
 /** Long tasks beside others that crash after so many seconds. */
 export function beside(seconds: number, options: Neighbourhood = {}): Situation {
   const { long = 5, ms = 15 * MINUTE, culprits = 1, apartMs = 0, pool, isBusy, maxDeaths } = options;
-  return async (seed) => {
-    const sim = new SupervisedPools(seed, { ...options, pools: isBusy || pool === 'b' ? ['a', 'b'] : ['a'] });
+  return async (seed, common) => {
+    const sim = new SupervisedPools(seed, {
+      ...common,
+      ...options,
+      pools: isBusy || pool === 'b' ? ['a', 'b'] : ['a'],
+    });
     await sim.submitMany(long, { ms }, { maxDeaths });
     if (isBusy) keepBusy(sim);
     await sim.pass(20 * SECOND);
@@ -54,8 +60,8 @@ export function beside(seconds: number, options: Neighbourhood = {}): Situation 
 
 /** One crashing task, whose workers lose a share of their requests for tasks, or all of their first requests. */
 export function lone({ throttled = 0, connectsAfterMs = 0 } = {}): Situation {
-  return async (seed) => {
-    const sim = new SupervisedPools(seed, { pollMs: DEFAULT_POLL_MS });
+  return async (seed, common) => {
+    const sim = new SupervisedPools(seed, { ...common, pollMs: DEFAULT_POLL_MS });
     if (throttled > 0 || connectsAfterMs > 0) {
       sim.fails = ({ isOfTasks, uptimeMs }) =>
         uptimeMs < connectsAfterMs || (isOfTasks && sim.world.random.withProbability(throttled));
@@ -66,8 +72,8 @@ export function lone({ throttled = 0, connectsAfterMs = 0 } = {}): Situation {
 }
 
 export function outages(times: number, count: number, setup?: Setup): Situation {
-  return async (seed) => {
-    const sim = new SupervisedPools(seed, setup);
+  return async (seed, common) => {
+    const sim = new SupervisedPools(seed, { ...common, ...setup });
     await sim.submitMany(count, { ms: 20 * MINUTE });
     for (let n = 0; n < times; n += 1) {
       await sim.pass(4 * MINUTE);
@@ -79,8 +85,8 @@ export function outages(times: number, count: number, setup?: Setup): Situation 
 
 /** A deployment at the start of an outage, during which ten tasks finish. */
 export function closing(outageMs: number): Situation {
-  return async (seed) => {
-    const sim = new SupervisedPools(seed, { pollMs: DEFAULT_POLL_MS });
+  return async (seed, common) => {
+    const sim = new SupervisedPools(seed, { ...common, pollMs: DEFAULT_POLL_MS });
     await sim.submitMany(10, { ms: 25 * SECOND, ignoresSignal: true });
     await sim.until('all run', () => sim.running.length === 10);
     const deployed = sim.deploy();
@@ -92,8 +98,8 @@ export function closing(outageMs: number): Situation {
 
 /** Healthy tasks whose process is killed from outside. */
 export function killed(times: number, count: number, ms: number, maxDeaths?: number): Situation {
-  return async (seed) => {
-    const sim = new SupervisedPools(seed, { concurrency: Math.max(10, count) });
+  return async (seed, common) => {
+    const sim = new SupervisedPools(seed, { ...common, concurrency: Math.max(10, count) });
     await sim.submitMany(count, { ms }, { maxDeaths });
     for (let n = 0; n < times; n += 1) {
       await letStart(sim, count);
@@ -105,8 +111,8 @@ export function killed(times: number, count: number, ms: number, maxDeaths?: num
 
 /** A parent that awaits its child. */
 export function family(child: Script, kills: number, pool = 'a'): Situation {
-  return async (seed) => {
-    const sim = new SupervisedPools(seed, { pools: ['a', 'b'] });
+  return async (seed, common) => {
+    const sim = new SupervisedPools(seed, { ...common, pools: ['a', 'b'] });
     await sim.answer(Promise.all([sim.submit('parent', { awaits: 'child' }), sim.submit('child', child, { pool })]));
     for (let n = 0; n < kills; n += 1) {
       await letStart(sim, 2);

@@ -5,6 +5,7 @@ import { type SubmitOptions, type Task, Workforce } from '../../../../../lib/tas
 import type { Worker } from '../../../../../lib/tasks/workforce/worker.js';
 import { MemoryTable, requestsOf } from '../../../memory-table/memory-table.js';
 import { NO_FAULT, optional, required } from '../../../required-faults.js';
+import { type Protection, UNPROTECTED } from '../cluster/guardians.js';
 import { ClusterSimulation, type Process } from '../cluster/simulation.js';
 import { LEASE_MS } from '../cluster/table.js';
 
@@ -21,6 +22,18 @@ export interface Setup {
   readonly pollMs?: number;
   /** Whether a process exits when it loses its membership. */
   readonly exitsOnLoss?: boolean;
+  /** The options of the nth process. Default: no guardian and no `wake`. */
+  readonly protectionOf?: (n: number) => Protection;
+  /** By how much the wall clock of the nth process is ahead. */
+  readonly skewOf?: (n: number) => number;
+  readonly leaseMs?: number;
+  readonly drainMs?: number;
+  /** Default: one for each worker. */
+  readonly lanes?: number;
+  /** Whether the workers own lanes directly, without tasks. */
+  readonly ownsLanes?: boolean;
+  /** How long the supervisor takes to restart a process. */
+  readonly restartMs?: number;
 }
 
 export interface Script {
@@ -55,6 +68,8 @@ interface Supervised extends Process {
   readonly pools: Map<string, Workforce>;
   readonly workers: Worker[];
   readonly running: Set<History>;
+  /** The lanes on which its work is running, as `<pool> <lane>`. */
+  readonly owned: Set<string>;
 }
 
 interface History extends Script {
@@ -77,16 +92,22 @@ export class SupervisedPools extends ClusterSimulation {
   readonly tasks = new Map<string, History>();
   /** The submitter's pools, which no fault reaches. */
   readonly pools: Map<string, Workforce>;
+  /** When each crash happened. */
+  readonly crashedAt: number[] = [];
+  /** The lanes whose work crashes its process, as `<pool> <lane>`, and after how many ms it does so. */
+  readonly poisonous = new Map<string, number>();
+  /** If set, every task that starts crashes its process after so many ms. */
+  brokenAfterMs: number | undefined;
   #fails: Failing = NO_FAULT;
   readonly #work = new MemoryTable((update) => update());
-  #crashes = 0;
 
   constructor(
     seed: number,
     private readonly setup: Setup = {},
   ) {
     super(seed);
-    this.pools = this.#poolsOf(this.observer(), async (command) => this.#work.serve(command));
+    this.table.minKeptMs = setup.leaseMs ?? LEASE_MS;
+    this.pools = this.#poolsOf(this.observer(0, setup.leaseMs), async (command) => this.#work.serve(command));
     for (let n = 0; n < (setup.workers ?? 1); n += 1) void this.#boot();
   }
 
@@ -118,8 +139,8 @@ export class SupervisedPools extends ClusterSimulation {
     if (!node?.machine.alive) return;
     this.kill(node);
     this.living.splice(this.living.indexOf(node), 1);
-    this.#crashes += 1;
-    this.world.after(5 * SECOND, () => void this.#boot());
+    this.crashedAt.push(this.world.now);
+    this.world.after(this.setup.restartMs ?? 5 * SECOND, () => void this.#boot());
   }
 
   /** An orderly shutdown, and then a new process. */
@@ -143,7 +164,7 @@ export class SupervisedPools extends ClusterSimulation {
       dead: healthy.filter((task) => this.stateOf(task.key) === 'dead').length,
       open: open(),
       twice: healthy.filter(({ ends }) => ends.length > 1).length,
-      crashes: this.#crashes,
+      crashes: this.crashedAt.length,
       culpritStarts: Math.max(0, ...awaited.filter(({ crashes }) => crashes).map(({ starts }) => starts.length)),
       minutes: Math.ceil(Math.max(0, ...awaited.flatMap(({ ends }) => ends)) / MINUTE),
       waitS: Math.ceil(Math.max(0, ...waits) / SECOND),
@@ -154,32 +175,48 @@ export class SupervisedPools extends ClusterSimulation {
     { cluster }: Pick<Process, 'cluster'>,
     send: (command: Command) => Promise<unknown>,
   ): Map<string, Workforce> {
-    const { pools = ['a'], workers: lanes = 1 } = this.setup;
+    const { pools = ['a'], workers = 1, lanes = workers, drainMs } = this.setup;
     const client = { send } as unknown as Sender;
-    return new Map(pools.map((name) => [name, new Workforce({ cluster, name, tableName: TASK_TABLE, lanes }, client)]));
+    const options = { cluster, tableName: TASK_TABLE, lanes, drainMs };
+    return new Map(pools.map((name) => [name, new Workforce({ ...options, name }, client)]));
   }
 
   async #boot(): Promise<void> {
-    const { concurrency = 10, pollMs = LEASE_MS / 5, exitsOnLoss } = this.setup;
+    const { concurrency = 10, leaseMs = LEASE_MS, pollMs = leaseMs / 5, exitsOnLoss, ownsLanes } = this.setup;
+    const n = this.processes.length;
+    const protection = this.setup.protectionOf?.(n) ?? UNPROTECTED;
     const bornAt = this.world.now;
     const script = optional((what: string) =>
       this.#fails({ isOfTasks: what === TASK_TABLE, uptimeMs: this.world.now - bornAt })
         ? { answers: false }
         : undefined,
     );
-    const process = this.start(`w${this.processes.length}`, { pollMs, script });
+    const process = this.start(`w${n}`, { leaseMs, pollMs, script, protection, skewMs: this.setup.skewOf?.(n) ?? 0 });
     const send = requestsOf(this.network, process);
     const pools = this.#poolsOf(process, (command) =>
       send(command.input.TableName ?? TASK_TABLE, () => this.#work.serve(command)),
     );
-    const node: Supervised = Object.assign(process, { pools, workers: [], running: new Set<History>() });
+    const work = { workers: [], running: new Set<History>(), owned: new Set<string>() };
+    const node: Supervised = Object.assign(process, { pools, ...work });
     this.living.push(node);
     node.cluster.on('error', ({ code }) => {
       if (exitsOnLoss && code === 'MembershipLost') this.crash(node);
     });
     while (node.membership === undefined) await sleep(node.machine.clock, 100);
-    for (const pool of pools.values())
-      node.workers.push(pool.work(node.membership, (task) => this.#handle(node, task), { concurrency }));
+    for (const [name, pool] of pools) {
+      node.workers.push(
+        ownsLanes
+          ? pool.own(node.membership, ({ number, signal }) => this.#own(node, `${name} ${number}`, signal))
+          : pool.work(node.membership, (task) => this.#handle(node, task), { concurrency }),
+      );
+    }
+  }
+
+  async #own(node: Supervised, lane: string, signal: AbortSignal): Promise<void> {
+    node.owned.add(lane);
+    await sleep(node.machine.clock, this.poisonous.get(lane) ?? 1e9, signal);
+    if (!signal.aborted) await new Promise(() => this.crash(node));
+    node.owned.delete(lane);
   }
 
   async #handle(node: Supervised, task: Task): Promise<void> {
@@ -190,6 +227,7 @@ export class SupervisedPools extends ClusterSimulation {
     history.starts.push(this.world.now);
     node.running.add(history);
     try {
+      if (this.brokenAfterMs !== undefined) await sleep(node.machine.clock, this.brokenAfterMs).then(crash);
       if (isLarge) {
         await sleep(node.machine.clock, 2 * SECOND);
         if ([...node.running].filter((other) => other.isLarge).length > 2) await crash();
