@@ -5,14 +5,14 @@
  */
 import { promiseHooks } from 'node:v8';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { importBundled } from '../../../support/simulation/build.js';
-import type * as Situations from '../../../support/simulation/tasks/workforce/crash-spread.js';
-
-const { PROTECTED, UNPROTECTED, badDeployment, kills, poisonLanes, poisonTasks } = await importBundled<
-  typeof Situations
->('test/support/simulation/tasks/workforce/crash-spread.ts');
-
-type Trial = Situations.Trial;
+import { PROTECTED, UNPROTECTED } from '../../../support/simulation/tasks/cluster/guardians.js';
+import {
+  badDeployment,
+  kills,
+  poisonLanes,
+  poisonTasks,
+  type Trial,
+} from '../../../support/simulation/tasks/workforce/crash-spread.js';
 
 const guarded = <T extends Trial>(trial: T): T => ({ protectionOf: () => PROTECTED, ...trial });
 const unguarded = <T extends Trial>(trial: T): T => ({ ...trial, protectionOf: () => UNPROTECTED });

@@ -1,8 +1,5 @@
 /** Situations in which a quick takeover could spread a crash. Unlike the scoreboard's, their times are not scaled. */
-import { PROTECTED, UNPROTECTED } from '../cluster/guardians.js';
 import { type Setup, SupervisedPools } from './supervised-pools.js';
-
-export { PROTECTED, UNPROTECTED };
 
 const MINUTE_MS = 60_000;
 
