@@ -165,6 +165,6 @@ export const MEMBER_GUARDIAN_MUTANTS: readonly Mutant[] = [
     name: "a task's last starts do not wait until the crashes have stopped",
     breaks: 'no more are dead',
     patches: [blame('mayRun && last.retakes ? ', 'false ? ')],
-    by: spread('a bad deployment with 40 tasks and maxDeaths 2'),
+    by: spread('a bad deployment with 40 tasks and maxDeaths 5'),
   },
 ];

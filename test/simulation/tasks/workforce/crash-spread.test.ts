@@ -54,7 +54,7 @@ test.each<[string, Trial]>([
 
 // Whether a task happens to run alone is chance, so the runs are not alike task by task. Two of them may differ by two tasks.
 test.each<[string, number, number, Trial & { afterMs?: number }]>([
-  ['40 tasks', 40, 5, { minutes: 7 }],
+  ['40 tasks and maxDeaths 5', 40, 5, { minutes: 7 }],
   ['40 tasks and maxDeaths 2', 40, 2, { minutes: 5 }],
   ['one task at a time', 10, 2, { workers: 1, concurrency: 1, minutes: 6 }],
   ['tasks that crash after a minute', 1, 5, { workers: 1, afterMs: 60_000, minutes: 8 }],

@@ -1,7 +1,7 @@
 /**
  * The scoreboard of the rule for dead tasks. A change that helps in one situation tends to harm in another, so judge it
  * by all of them. Each row has upper limits, and a figure that it omits must be 0. The limits on `dead` and `twice` are
- * the rule's known prices. Workers with a guardian and `wake` have the same limits.
+ * the rule's known prices. Workers with a guardian and `wake` have the same limits, except in `GUARDED_LIMITS`.
  */
 import { promiseHooks } from 'node:v8';
 import { beforeEach, expect, test, vi } from 'vitest';
@@ -99,6 +99,12 @@ const ROWS: [string, Situations.Situation, Partial<Score>][] = [
   ['the parent of a culprit in another pool', family(crasher(20), 0, 'b'), { ...TEN_STARTS, minutes: 25 }],
 ];
 
+/**
+ * Culprits that restart together share a crash, and with guardians fewer do. The stated limit is on each one's starts,
+ * which are at most twice `maxDeaths`.
+ */
+const GUARDED_LIMITS: Record<string, Partial<Score>> = { '10 culprits in traffic': { crashes: 40 } };
+
 // No handler blocks here. The hooks that time them are slow, and a crashed process would never remove its own.
 beforeEach(() => {
   const hooks = vi.spyOn(promiseHooks, 'createHook').mockReturnValue(() => {});
@@ -107,8 +113,8 @@ beforeEach(() => {
 
 test.each(ROWS)('%s', async (_, play, limits) => expectWithin(await play(SEED), limits));
 
-test.each(ROWS)('with guardians: %s', async (_, play, limits) =>
-  expectWithin(await play(SEED, { protectionOf: () => PROTECTED }), limits),
+test.each(ROWS)('with guardians: %s', async (title, play, limits) =>
+  expectWithin(await play(SEED, { protectionOf: () => PROTECTED }), { ...limits, ...GUARDED_LIMITS[title] }),
 );
 
 function expectWithin(score: Score, limits: Partial<Score>): void {
