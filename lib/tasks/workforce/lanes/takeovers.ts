@@ -20,6 +20,9 @@ const SHORT_PAUSE_MS = 30_000;
 /** The upper bound of the assigner's lease. No lane moves while there is no assigner. */
 const ASSIGNER_LEASE_MS = 10_000;
 
+/** A large pool loses many workers at once, but not as many assigners. */
+const MAX_SAVED_WAITS = 3;
+
 type Lease = Pick<Timings, 'leaseMs'>;
 
 export const assignerLeaseMs = ({ leaseMs }: Lease): number => Math.min(ASSIGNER_LEASE_MS, leaseMs);
@@ -109,6 +112,8 @@ export function takeoverOf(
   const counted = { retakenAt: Math.round(now), retakes: (plan.retakes ?? 0) + 1 };
   // An expiry starts no pause, but it continues one: the registrar may have deleted the item of a worker that was waiting.
   if (leasesLeft.length === 0) return { retakenAt, retakes, ...(plan.retakes && counted), savedMs: savedMs && 0 };
-  // Without a guardian, the worker may also have been the assigner, whose successor would first have waited for that lease.
-  return { ...counted, savedMs: Math.ceil(Math.max(0, ...leasesLeft) + assignerLeaseMs(timings)) };
+  // Without a guardian, each worker may have been the assigner in turn. Its successor would have waited for that lease, and
+  // then have begun to observe the members anew.
+  const waitMs = Math.ceil(Math.max(0, ...leasesLeft) + assignerLeaseMs(timings));
+  return { ...counted, savedMs: Math.min(leasesLeft.length, MAX_SAVED_WAITS) * waitMs };
 }

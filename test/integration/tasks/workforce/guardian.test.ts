@@ -19,7 +19,7 @@ test('the task of a killed registrar and assigner moves at once, and after a sec
   const env = { TENURE_CLUSTER: 'shop', TENURE_TABLE: tableName, TENURE_CLUSTER_WAKE_PORT: '0' };
   await using cluster = Cluster.fromEnvironment({ client, ...TIMINGS }, env);
   await using pool = new Workforce({ cluster, name: 'work', tableName: tasks, lanes: 16 });
-  await pool.submit(0, { key: 'long' });
+  await pool.submit(0, { key: 'long', maxDeaths: 3 });
 
   const workers = new Map();
   const starts: string[] = [];
@@ -56,5 +56,7 @@ test('the task of a killed registrar and assigner moves at once, and after a sec
   await workers.get(starts[1]).end();
   await until('the watcher to know again', () => crashes.length === 2);
   expect(crashes).toEqual(starts);
-  expect(await pool.explain('long')).toContain('has crashed. The pool has just taken over from another crash');
+  const explanation = await pool.explain('long');
+  expect(explanation).toContain('has crashed. The pool has just taken over from another crash');
+  expect(explanation).toContain("that guardians have saved, and until the pool's crashes have stopped");
 });

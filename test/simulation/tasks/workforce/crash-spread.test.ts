@@ -52,7 +52,6 @@ test.each<[string, Trial]>([
   expect(fatalStartsS[0], 'its last start is no earlier').toBeGreaterThanOrEqual(0.9 * before.fatalStartsS[0]!);
 });
 
-// Whether a task happens to run alone is chance, so the runs are not alike task by task. Two of them may differ by two tasks.
 test.each<[string, number, number, Trial & { afterMs?: number }]>([
   ['40 tasks and maxDeaths 5', 40, 5, { minutes: 7 }],
   ['40 tasks and maxDeaths 2', 40, 2, { minutes: 5 }],
@@ -61,10 +60,9 @@ test.each<[string, number, number, Trial & { afterMs?: number }]>([
 ])('a bad deployment with %s', async (_, tasks, maxDeaths, trial) => {
   const before = await badDeployment(tasks, maxDeaths, unguarded(trial));
   const after = await badDeployment(tasks, maxDeaths, guarded(trial));
-  const chance = tasks < 40 ? 0 : 2;
   for (let seconds = 60; seconds <= trial.minutes! * 60; seconds += 60) {
     const dead = (fatalStartsS: number[]) => fatalStartsS.filter((at) => at <= seconds).length;
-    expect(dead(after), `no more are dead after a rollback at ${seconds} s`).toBeLessThanOrEqual(dead(before) + chance);
+    expect(dead(after), `no more are dead after a rollback at ${seconds} s`).toBeLessThanOrEqual(dead(before));
   }
 });
 
