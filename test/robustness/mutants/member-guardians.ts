@@ -164,7 +164,7 @@ export const MEMBER_GUARDIAN_MUTANTS: readonly Mutant[] = [
     number: 2320,
     name: "a task's last starts do not wait until the crashes have stopped",
     breaks: 'no more are dead',
-    patches: [blame('mayRun && last.retakes ? ', 'false ? ')],
+    patches: [blame('mayRun && isCrashing(last, now, { leaseMs }) ? ', 'false ? ')],
     by: spread('a bad deployment with 40 tasks and maxDeaths 5'),
   },
 ];

@@ -5,8 +5,8 @@
  * - A pool takes over from one crash at once. It then pauses for 30 s, or a lease if that is shorter.
  * - If another worker crashes meanwhile, the next pause is a whole lease, which is the pace without guardians.
  * - Once the short pause has passed without a crash, the next takeover is immediate again.
- * - An assigner that is elected while a crashed worker waits does nothing for its first lease, which its predecessor's
- *   guardian has saved. Otherwise restarted workers would get work, and crash, that much sooner. A long pause begins then.
+ * - If a guardian has released the assigner while a crashed worker waits, its successor does nothing for the lease that
+ *   this has saved. Otherwise restarted workers would get work, and crash, that much sooner. A long pause begins then.
  *
  * The plan counts the takeovers, because the assigner may be the next to crash. Each assigner times the pause anew on its
  * own clock, as it would a lease, so no clocks are compared. The pause also ends when the registrar deletes the member's
@@ -22,6 +22,9 @@ const ASSIGNER_LEASE_MS = 10_000;
 
 /** A large pool loses many workers at once, but not as many assigners. */
 const MAX_SAVED_WAITS = 3;
+
+/** While crashes go on, takeovers follow each other within this many leases. */
+const CRASHING_LEASES = 4;
 
 type Lease = Pick<Timings, 'leaseMs'>;
 
@@ -44,6 +47,14 @@ export function pauseLeftMs(plan: Takeover, now: number, timings: Lease): number
   const { retakenAt = now } = plan;
   return Math.max(0, pauseMsAfter(plan, timings) - Math.max(0, now - retakenAt));
 }
+
+/**
+ * Whether the pool's workers keep crashing. An assigner that is short-lived, or of release 0.15, never resets the count, so
+ * an old one is ignored.
+ * @param now in epoch ms
+ */
+export const isCrashing = ({ retakes, retakenAt = 0 }: Takeover, now: number, { leaseMs }: Lease): boolean =>
+  Boolean(retakes) && Math.abs(now - retakenAt) < CRASHING_LEASES * leaseMs;
 
 /** A worker whose membership has ended, and which has not confirmed that its work has stopped. */
 export interface LostWorker {
@@ -74,8 +85,9 @@ export class PauseTimer {
   constructor(
     private readonly timings: Lease,
     startedAt: number,
+    followsCrash: boolean,
   ) {
-    this.#unguardedStartAt = startedAt + assignerLeaseMs(timings);
+    this.#unguardedStartAt = startedAt + (followsCrash ? assignerLeaseMs(timings) : 0);
   }
 
   pauseOf(plan: LanePlan, lost: readonly LostWorker[], now: number): Pause {

@@ -58,5 +58,5 @@ test('the task of a killed registrar and assigner moves at once, and after a sec
   expect(crashes).toEqual(starts);
   const explanation = await pool.explain('long');
   expect(explanation).toContain('has crashed. The pool has just taken over from another crash');
-  expect(explanation).toContain("that guardians have saved, and until the pool's crashes have stopped");
+  expect(explanation).toContain("that guardians may have saved, and until the pool's crashes have stopped");
 });

@@ -5,6 +5,8 @@
  */
 import { promiseHooks } from 'node:v8';
 import { beforeEach, expect, test, vi } from 'vitest';
+import { takeoverTerms } from '../../../../lib/tasks/workforce/tasks/blame.js';
+import type { TaskRecord } from '../../../../lib/tasks/workforce/tasks/store.js';
 import { PROTECTED, UNPROTECTED } from '../../../support/simulation/tasks/cluster/guardians.js';
 import {
   badDeployment,
@@ -13,6 +15,7 @@ import {
   poisonTasks,
   type Trial,
 } from '../../../support/simulation/tasks/workforce/crash-spread.js';
+import { SupervisedPools } from '../../../support/simulation/tasks/workforce/supervised-pools.js';
 
 const guarded = <T extends Trial>(trial: T): T => ({ protectionOf: () => PROTECTED, ...trial });
 const unguarded = <T extends Trial>(trial: T): T => ({ ...trial, protectionOf: () => UNPROTECTED });
@@ -77,4 +80,28 @@ test('kills in a rolling deployment leave tasks idle for no longer than without 
   const trial = { isDeploying: true };
   const before = await kills([5, 17, 30], unguarded(trial));
   expect(Math.max(...(await kills([5, 17, 30], guarded(trial))))).toBeLessThanOrEqual(Math.max(...before));
+});
+
+test('an assigner that follows a clean shutdown admits new workers, although a crashed worker waits', async () => {
+  const sim = new SupervisedPools(1, guarded({ workers: 4, lanes: 8, leaseMs: 150_000, pollMs: 1_000 }));
+  await sim.pass(20_000);
+  for (const _ of ['first', 'second']) {
+    sim.crash(sim.living.at(-1));
+    await sim.pass(3_000);
+  }
+  for (let n = 0; n < 8; n += 1) {
+    void sim.deploy();
+    await sim.pass(3_000);
+    await sim.answer(sim.submit(`task-${n}`, {}));
+    await sim.pass(3_000);
+    expect(sim.stateOf(`task-${n}`), `after ${n + 1} replacements`).toBe('done');
+  }
+});
+
+test.each([
+  ['holds', 100_000, 600_000],
+  ['does not hold', 120_000, 0],
+])('a count of crashes that nobody resets %s a last start after %d ms', (_, ageMs, delayMs) => {
+  const task = { key: 'a', by: 'b', claims: 1, maxDeaths: 2, attempt: 'c' } as TaskRecord;
+  expect(takeoverTerms(task, 30_000, ageMs, { retakes: 1, retakenAt: 0 }).delayMs).toBe(delayMs);
 });
