@@ -135,9 +135,9 @@ export const MEMBER_GUARDIAN_MUTANTS: readonly Mutant[] = [
   {
     number: 2316,
     name: 'the count of takeovers never starts anew',
-    breaks: 'it is dead in the end',
+    breaks: 'a later one is taken over at once again',
     patches: [assigner('...(isOver && { retakes: 0 })', '')],
-    by: spread('a poisonous task with four workers'),
+    by: spread('unrelated kills with a lease of 150000 ms'),
   },
   {
     number: 2317,

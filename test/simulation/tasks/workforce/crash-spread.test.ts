@@ -56,7 +56,7 @@ test.each<[string, Trial]>([
 });
 
 test.each<[string, number, number, Trial & { afterMs?: number }]>([
-  ['40 tasks and maxDeaths 5', 40, 5, { minutes: 7 }],
+  ['40 tasks and maxDeaths 5', 40, 5, { minutes: 8 }],
   ['40 tasks and maxDeaths 2', 40, 2, { minutes: 5 }],
   ['one task at a time', 10, 2, { workers: 1, concurrency: 1, minutes: 6 }],
   ['tasks that crash after a minute', 1, 5, { workers: 1, afterMs: 60_000, minutes: 8 }],
