@@ -32,6 +32,10 @@ export class EventHub<Events> {
     return () => listeners.delete(listener);
   }
 
+  hasListener(name: keyof Events): boolean {
+    return this.#listeners.get(name)!.size > 0;
+  }
+
   /** Returns whether the event has a listener. */
   emit<N extends keyof Events>(name: N, event: Events[N]): boolean {
     this.trace?.(String(name), event);

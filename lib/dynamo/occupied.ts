@@ -10,6 +10,7 @@
  * - the same in the HTTP API. Repeated for: the deadline of one request to the table, or the lease if that is shorter.
  *   Then: `RequestFailed`; the client asks again.
  * - raising a lane's fence. Repeated for: one lease. Then: an `error` event; the owner starts again.
+ * - an operator's change of a lane's checkpoint. Repeated for: 5 s. Then: it counts as one failed request.
  * - setting the TTL of a released lock's fence. Repeated for: 100 ms. Then: the release succeeds, and the fence stays
  *   until the next release.
  * - any plain write to a task or an ordered group. Repeated for: 5 s. Then: it counts as one failed request.

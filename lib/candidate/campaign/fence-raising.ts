@@ -26,7 +26,7 @@ export type RaiseResult =
 
 export async function raiseTermFence(
   context: Context,
-  { ownership, ended }: Term,
+  { ownership, ended }: Pick<Term, 'ownership' | 'ended'>,
   stop: ReadonlyLatch,
 ): Promise<RaiseResult> {
   const { store, clock, timings, emitter, random } = context;

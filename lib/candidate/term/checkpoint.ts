@@ -11,7 +11,7 @@ export interface CheckpointEffects {
 }
 
 /**
- * A small value, such as a cursor, that each leader leaves to the next. It is stored on the election's fence item.
+ * A small value, such as a cursor, that each leader leaves to the next. It is stored on the election's fence item. A lane has one too, which its calls leave to each other.
  *
  * @example
  * for (const message of await messagesAfter(leadership.checkpoint.value)) {

@@ -58,11 +58,11 @@ export class Health {
 
   /** Runs the check once. Resolves with the failure, or with undefined if it passed. */
   async #checkOnce(): Promise<TenureError | undefined> {
-    const { clock, election } = this.context;
+    const { clock, place } = this.context;
     const { check, timeoutMs } = this.context.healthCheck!;
     const timeout = new ContextAbortController();
     const failed = (what: string, cause?: unknown) =>
-      new TenureError('HealthCheckFailed', `The health check of election "${election}" ${what}.`, { cause });
+      new TenureError('HealthCheckFailed', `The health check of ${place.title} ${what}.`, { cause });
     const { promise: late, resolve } = Promise.withResolvers<'late'>();
     const cancel = clock.after(timeoutMs, () => {
       timeout.abort();

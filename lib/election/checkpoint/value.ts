@@ -2,6 +2,7 @@
 import { show, TenureError } from '../../base/errors.js';
 import { stringifyWhole } from '../../base/json-loss.js';
 import { messageOf } from '../../base/thrown.js';
+import type { Titled } from '../../lease/attributes.js';
 
 /** With the longest name and owner token, the fence item then still takes one write unit. */
 const MAX_CHECKPOINT_BYTES = 700;
@@ -42,14 +43,14 @@ function alsoLost(part: unknown): string | undefined {
 }
 
 /** @throws TenureError `MalformedRecord` */
-export function parseCheckpoint(election: string, json: string | undefined): unknown {
+export function parseCheckpoint({ title }: Titled, json: string | undefined): unknown {
   try {
     return json === undefined ? undefined : JSON.parse(json);
   } catch (cause) {
     throw new TenureError(
       'MalformedRecord',
-      `The checkpoint of election "${election}" is damaged: the attribute \`checkpoint\` of its fence item must be a ` +
-        'string of JSON. Repair or remove that attribute, or let the leader save a new value.',
+      `The checkpoint of ${title} is damaged: the attribute \`checkpoint\` of its fence item must be a ` +
+        'string of JSON. Repair or remove that attribute, or save a new value.',
       { cause, details: { attribute: 'checkpoint', expected: 'a string of JSON' } },
     );
   }

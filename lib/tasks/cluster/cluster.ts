@@ -183,12 +183,13 @@ export class Cluster implements AsyncDisposable {
 
   /**
    * Picks a member for the next request, round-robin by default. Skips members that are not `up`, have missed two
-   * heartbeats, failed in the last 10 s, or are suspected by their peers; if that excludes everyone, picks among all.
+   * heartbeats, failed in the last 10 s, or are suspected by their peers. If that excludes everyone, it picks among
+   * those that are `up` and send heartbeats, and only then among the rest. It never picks a member that is `down`.
    * The member list is cached for `renewMs`. A change reaches it sooner if this instance has joined with `wake`, or has
    * yielded the change from {@link watch}.
    *
    * @param options see {@link DiscoverOptions}
-   * @returns undefined if the cluster has no members, as {@link members} lists them
+   * @returns undefined if the cluster has no members, as {@link members} lists them, or if all are `down`
    * @throws TenureError `BadOption`; `RequestFailed` or a permanent failure before the first successful read
    * @example
    * const target = await cluster.discover({ zone: 'eu-west-1a' });

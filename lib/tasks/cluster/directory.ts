@@ -49,20 +49,21 @@ export class Directory {
     this.cache = new MemberCache(context, presence, (members) => this.#forgetAllBut(members));
   }
 
-  /** Picks a member; undefined if the cluster has none. */
+  /** Picks a member; undefined if the cluster has none that is not `down`. */
   async next(options: DiscoverOptions): Promise<Target | undefined> {
     checkKeys('discover()', options, ['zone', 'by']);
     const { zone, by = 'round-robin' } = options;
     if (zone !== undefined && typeof zone !== 'string') throw badOption('`zone`', 'a string', zone);
     if (by !== 'round-robin' && by !== 'two-choices') throw badOption('`by`', 'round-robin or two-choices', by);
     if (this.cache.isStale) await this.cache.update();
-    const { members } = this.cache;
+    const members = this.cache.members.filter(({ member }) => member.status !== 'down');
     const now = this.context.clock.now().mono;
     const all = members.map(({ member }) => member);
     const available = members.filter((seen) => this.#isAvailable(seen, now)).map(({ member }) => member);
     const near = available.filter((member) => zone !== undefined && member.zone === zone);
     const leased = members.filter(({ isOverdue }) => !isOverdue).map(({ member }) => member);
-    const choice = [near, available, leased, all].find(({ length }) => length > 0);
+    const up = members.filter((seen) => isUp(seen) && !seen.isOverdue).map(({ member }) => member);
+    const choice = [near, available, up, leased, all].find(({ length }) => length > 0);
     if (choice === undefined) return undefined;
     if (by === 'two-choices') return this.#target(this.#lessBusy(choice), 1);
     const among = choice === near ? zone : undefined;

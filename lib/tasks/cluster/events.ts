@@ -1,5 +1,5 @@
 /** The events of a cluster. An exception in a listener becomes an `error` event and stops nothing. */
-import { isCredentialLapse, type TenureError } from '../../base/errors.js';
+import { isCredentialLapse, type TenureError, type TenureErrorCode } from '../../base/errors.js';
 import { EventHub } from '../../base/event-hub.js';
 import type { Trace } from '../../base/trace.js';
 import { emitWarning } from '../../base/warnings.js';
@@ -21,8 +21,9 @@ export interface ClusterEvents {
    */
   unreachable: { readonly on: boolean; readonly member: Member };
   /**
-   * A background failure, identified by its `code`. The cluster keeps running. Dropped if there is no listener. An outage of
-   * the table is reported once, with the first request that it fails.
+   * A background failure, identified by its `code`. The cluster keeps running. An outage of the table is reported once, with
+   * the first request that it fails. Without a listener, only an outage of 30 s, a refused worker and the first failure
+   * of a lane's work become process warnings.
    */
   error: TenureError;
 }
@@ -30,7 +31,12 @@ export interface ClusterEvents {
 /** The name of a cluster event. */
 export type ClusterEventName = keyof ClusterEvents;
 
+/** Without a listener, the first error of each of these codes is a warning, because nothing else would show it. */
+const WARNED_ONCE: readonly TenureErrorCode[] = ['GuardianFailed', 'BadOption', 'WorkFailed', 'WorkOverran'];
+
 export class ClusterEmitter extends EventHub<ClusterEvents> {
+  readonly #unwarned = new Set(WARNED_ONCE);
+
   constructor(
     private readonly outages: Outages,
     trace?: Trace,
@@ -48,8 +54,8 @@ export class ClusterEmitter extends EventHub<ClusterEvents> {
     if (name !== 'error') return super.emit(name, event);
     const error = event as TenureError;
     const isReported = this.outages.isRepeat(error) || super.emit(name, event);
-    // A request without credentials is retried, perhaps for ever. A missing guardian would only show at a crash.
-    if (!isReported && (isCredentialLapse(error) || error.code === 'GuardianFailed')) emitWarning(error);
+    // A request without credentials is retried, perhaps for ever.
+    if (!isReported && (isCredentialLapse(error) || this.#unwarned.delete(error.code))) emitWarning(error);
     return isReported;
   }
 }

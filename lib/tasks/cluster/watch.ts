@@ -8,7 +8,7 @@ import { retry } from '../../base/retry.js';
 import { asTenureError } from '../../candidate/request.js';
 import { findNewest, slotState } from '../../log/ring.js';
 import { type Change, CURSOR_STRIDE, changesIn, cursorAfter } from './changes.js';
-import type { ClusterContext } from './context.js';
+import { type ClusterContext, outageWarningOf } from './context.js';
 import { isSame, type LoggedState } from './member.js';
 import type { Presence } from './presence.js';
 
@@ -164,8 +164,10 @@ export class Watcher {
    */
   #readWithRetry<T>(read: () => Promise<T>): Promise<T | undefined> {
     const { emitter, timings } = this.context;
+    const outage = outageWarningOf(this.context);
     const readOnce = async () => {
       const result = await read();
+      outage.onSuccess();
       this.#hasRead = true;
       return result;
     };
@@ -177,6 +179,7 @@ export class Watcher {
         const error = asTenureError(cause, 'Reading the membership log');
         if (error.permanent && !this.#hasRead) throw error;
         emitter.emit('error', error);
+        outage.onFailure(error);
         return true;
       },
     });

@@ -4,7 +4,8 @@
  */
 
 export { JsonText } from '../../base/json-text.js';
-export type { LaneWork, OwnedLane } from './lanes/owned-lane.js';
+export type { LaneCheckpointOptions, LaneOperator } from './lanes/lane-operator.js';
+export type { LaneCheck, LaneWork, OwnedLane, OwnOptions } from './lanes/owned-lane.js';
 export type { LaneView, ListedState, Paused, TaskCounts, TaskList, TaskView } from './overview.js';
 export type { Cancelled } from './tasks/cancel-all.js';
 export type { Handler, Task } from './tasks/claim.js';

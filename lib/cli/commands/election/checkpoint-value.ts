@@ -46,7 +46,7 @@ export async function readCheckpointIfReadable(
 ): Promise<unknown> {
   const store = new DynamoLeaseStore(connection.client, connection.tableName, electionKeys(election));
   try {
-    return parseCheckpoint(election, (await store.readFence())?.checkpoint);
+    return parseCheckpoint(electionKeys(election), (await store.readFence())?.checkpoint);
   } catch (error) {
     note(`tenure: The checkpoint cannot be shown. ${messageOf(error)}`);
     return undefined;

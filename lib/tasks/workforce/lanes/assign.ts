@@ -5,7 +5,7 @@
 
 import type { HasExpired } from '../../../lease/observed-age.js';
 import type { LeaseRecord } from '../../../lease/record.js';
-import { isReleased, type Lane, type WorkerAck } from './plan.js';
+import { isReleased, type Lane, suffixOf, type WorkerAck } from './plan.js';
 
 /** The assigner's knowledge of a lane's owner. */
 export interface OwnerState {
@@ -112,15 +112,21 @@ export function assign(owners: readonly (string | undefined)[], workers: readonl
   return kept.map((owner) => owner ?? take(emptiest(capacity)));
 }
 
-/** The target number of lanes per worker. The remainder goes to those that own the most, which minimizes moves. */
+/**
+ * The target number of lanes per worker. The remainder goes to those that own the most, which minimizes moves. But if some
+ * get none, the oldest workers would keep the lanes of every pool, so the random part of their names decides.
+ */
 function sharesOf(owners: readonly (string | undefined)[], workers: readonly string[]): Map<string, number> {
   const counts = new Map([...workers].sort().map((worker) => [worker, 0]));
   for (const owner of owners) if (counts.has(owner!)) counts.set(owner!, counts.get(owner!)! + 1);
   const share = Math.floor(owners.length / counts.size);
   const rest = owners.length % counts.size;
-  const byCount = [...counts].sort(([, a], [, b]) => b - a);
-  return new Map(byCount.map(([worker], place) => [worker, place < rest ? share + 1 : share]));
+  const ranked = [...counts].sort(([a, ofA], [b, ofB]) => (share === 0 && compareSuffixes(a, b)) || ofB - ofA);
+  return new Map(ranked.map(([worker], place) => [worker, place < rest ? share + 1 : share]));
 }
+
+const compareSuffixes = (a: string, b: string): number =>
+  Number(suffixOf(a) > suffixOf(b)) - Number(suffixOf(a) < suffixOf(b));
 
 const emptiest = (capacity: ReadonlyMap<string, number>): string =>
   [...capacity].reduce((best, next) => (next[1] > best[1] ? next : best))[0];

@@ -1,4 +1,4 @@
-/** A worker's ownership of one lane under one token, and the rules for how long it lasts. */
+/** A worker's ownership of one lane under one assignment, and the rules for how long it lasts. */
 import type { Instant } from '../../../base/clock.js';
 import { remainingLeaseMs, type Timings } from '../../../lease/timing.js';
 import type { Lane } from './plan.js';
@@ -31,6 +31,8 @@ export const laneRemainingMs = (
 
 export class HeldLane extends WorkLease {
   readonly #read: { at: Instant };
+  /** Whether the work on it keeps failing, or has not returned long after its signal aborted. */
+  trouble: () => 'failing' | 'hung' | undefined = () => undefined;
 
   /**
    * @param readAt a time before the read that showed the lane was sent

@@ -7,6 +7,7 @@ import { anySet, type ReadonlyLatch } from '../../../base/latch.js';
 import type { Membership } from '../../cluster/membership.js';
 import type { PoolContext } from '../context.js';
 import type { HeldLane } from './held-lane.js';
+import { otherUseError } from './pool-use.js';
 import { type WorkerRole, WorkerSession } from './session.js';
 
 export class LaneHolder {
@@ -24,10 +25,10 @@ export class LaneHolder {
     return [...this.#sessions.keys()].flatMap(({ lanes }) => lanes);
   }
 
-  /** Holds lanes until `stop` is set or the membership ends, then waits for all work to stop. */
+  /** Holds lanes until `stop` is set, the membership ends or the pool has another use, then waits for all work to stop. */
   async run(stop: ReadonlyLatch): Promise<void> {
     const { context, member } = this;
-    const { clock, pollMs, timings } = context.cluster;
+    const { clock, pollMs, timings, emitter } = context.cluster;
     const isBusy = (lane: number) => [...this.#sessions.keys()].some((one) => one.isBusyOn(lane));
     while (!stop.isSet && !member.signal.aborted) {
       if (member.remainingMs() <= timings.stepDownMs) {
@@ -39,6 +40,9 @@ export class LaneHolder {
       this.#sessions.set(session, ended);
       // Work that hangs must not keep the next registration from working.
       await anySet(session.lease.revoked);
+      if (session.refusedBy === undefined) continue;
+      emitter.emit('error', otherUseError(context.pool, session.refusedBy));
+      break;
     }
     await Promise.all(this.#sessions.values());
   }

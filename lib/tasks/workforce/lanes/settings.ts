@@ -4,6 +4,9 @@ import { plainTableName } from '../../../dynamo/table-name.js';
 import type { PlanStore } from './dynamodb.js';
 
 const DEFAULT_LANES = 64;
+export const MAX_LANES = 1_024;
+/** The least default `drainMs` of a pool of shards. A short lease detects crashes sooner, and is no reason to hurry the work. */
+export const SHARD_DRAIN_MS = 30_000;
 
 /** The pool settings that this process asks for. */
 interface PoolSettings {
@@ -15,17 +18,16 @@ interface PoolSettings {
 /**
  * Returns a memoized getter of the number of lanes. The first process to use a pool fixes its settings, and one that
  * asks for different settings is rejected.
- * @param onCreated called after this process has found no plan
  */
 export function lanesOf(
   plans: PlanStore,
   { tableName, lanes, drainMs }: PoolSettings,
   leaseMs: number,
-): () => Promise<number> {
+): (leastDrainMs?: number) => Promise<number> {
   let known: Promise<number> | undefined;
-  const load = async () => {
+  const load = async (leastDrainMs: number) => {
     const table = plainTableName(tableName);
-    const initial = { lanes: lanes ?? DEFAULT_LANES, leaseMs: drainMs ?? leaseMs, table };
+    const initial = { lanes: lanes ?? DEFAULT_LANES, leaseMs: drainMs ?? Math.max(leaseMs, leastDrainMs), table };
     const plan = (await plans.read()) ?? (await plans.create(initial));
     for (const [option, wanted, is] of [
       ['tableName', table, plan.table],
@@ -41,8 +43,8 @@ export function lanesOf(
     }
     return plan.lanes.length;
   };
-  return () => {
-    known ??= load().catch((error) => {
+  return (leastDrainMs = 0) => {
+    known ??= load(leastDrainMs).catch((error) => {
       known = undefined;
       throw error;
     });

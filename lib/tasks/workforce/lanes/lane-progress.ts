@@ -1,0 +1,52 @@
+/**
+ * Decides whether a lane is failing, which it is after three failed calls without progress. Progress is a changed
+ * checkpoint, a call that does not fail, or one that lasts long enough. That is a guess, so it feeds only the views and
+ * the alarm, and moves nothing.
+ */
+import type { Clock } from '../../../base/clock.js';
+
+const FAILING_AFTER = 3;
+/** A call that has lasted this long has made progress, however long the failed one before it was. */
+const MAX_PROOF_MS = 300_000;
+
+export class LaneProgress {
+  #failures = 0;
+  /** For how long the last call ran, if it failed. */
+  #failedAfterMs = 0;
+  /** Whether the running call has made progress. */
+  #hasProgressed = (): boolean => false;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly leaseMs: number,
+  ) {}
+
+  get isFailing(): boolean {
+    return this.#failures >= FAILING_AFTER && !this.#hasProgressed();
+  }
+
+  /** Counts a call that could not start. */
+  failedToStart(): void {
+    this.#failures += 1;
+  }
+
+  /**
+   * Call it when the work is called.
+   * @param checkpoint returns the stored checkpoint as text
+   * @returns a function to call with the outcome
+   */
+  begin(checkpoint: () => string | undefined): (hasFailed: boolean) => void {
+    const startedAt = this.clock.now().mono;
+    const ranMs = () => this.clock.now().mono - startedAt;
+    const startedFrom = checkpoint();
+    // A call that fails after a long timeout must not pass for progress each time.
+    const proofMs = Math.min(MAX_PROOF_MS, Math.max(this.leaseMs, 2 * this.#failedAfterMs));
+    this.#hasProgressed = () => checkpoint() !== startedFrom || ranMs() >= proofMs;
+    return (hasFailed) => {
+      if (!hasFailed || this.#hasProgressed()) this.#failures = 0;
+      if (hasFailed) this.#failures += 1;
+      this.#failedAfterMs = hasFailed ? ranMs() : 0;
+      this.#hasProgressed = () => false;
+    };
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * A pool runs either tasks or shards. A worker of tasks would own shards that nobody then works on, and the tasks in a
+ * shard owner's lanes would never start. So the assigner fixes the pool's use with its first workers.
+ */
+import { show, TenureError } from '../../../base/errors.js';
+import type { LanePlan, PoolUse, WorkerAck } from './plan.js';
+
+export const useOfWorker = ({ hasTasks }: Pick<WorkerAck, 'hasTasks'>): PoolUse =>
+  hasTasks === undefined ? 'shards' : 'tasks';
+
+/** Undefined before the pool's first worker. Release 0.15 stores no use, but lists the claimants of a pool of tasks. */
+export function useOfPlan({ use, claimants, lanes }: LanePlan): PoolUse | undefined {
+  if (use !== undefined || lanes.every(({ owner }) => owner === undefined)) return use;
+  return claimants === undefined ? 'shards' : 'tasks';
+}
+
+/**
+ * The use that the next plan stores. If a plan has none, it is that of most lanes' owners, or else of the first worker.
+ * @param ready the workers that may be given lanes
+ */
+export function nextUse(
+  plan: LanePlan,
+  acks: ReadonlyMap<string, WorkerAck>,
+  ready: readonly string[],
+): PoolUse | undefined {
+  if (plan.use !== undefined) return plan.use;
+  const owners = plan.lanes.flatMap(({ owner = '' }) => acks.get(owner) ?? []).map(useOfWorker);
+  if (owners.length === 0) return ready.map((worker) => useOfWorker(acks.get(worker)!))[0];
+  return 2 * owners.filter((use) => use === 'shards').length >= owners.length ? 'shards' : 'tasks';
+}
+
+const CALLS = { tasks: 'work()', shards: 'own()' } as const;
+
+/** The error for a worker of the other use. */
+export function otherUseError(pool: string, use: PoolUse): TenureError {
+  const refused = use === 'tasks' ? 'shards' : 'tasks';
+  const message =
+    `Pool ${show(pool)} is used for ${use}, with ${CALLS[use]}, so it takes no worker for ${refused}. ` +
+    `Give ${CALLS[refused]} a pool with another name.`;
+  return new TenureError('BadOption', message, { details: { pool, use } });
+}
