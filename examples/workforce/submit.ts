@@ -35,15 +35,6 @@ export function paying(pool: Workforce, me: Membership, documents: DynamoDBDocum
   // #endregion
 }
 
-/** Each shard has one owner at a time. */
-export function owning(pool: Workforce, me: Membership, poll: (part: number, signal: AbortSignal) => Promise<void>) {
-  // #region workforce-own
-  return pool.own(me, async ({ number, signal }) => {
-    while (!signal.aborted) await poll(number, signal);
-  });
-  // #endregion
-}
-
 /** Downloads pages, and tells failures that will pass from those that will not. */
 export function downloading(pool: Workforce<{ url: string }, number>, me: Membership, print: (line: string) => void) {
   // #region workforce-failures

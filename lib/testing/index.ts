@@ -1,7 +1,8 @@
 /**
- * `tenure/testing`: in-memory elections and locks on a virtual clock, for unit tests of your own code.
+ * `tenure/testing`: in-memory elections, locks and shards on a virtual clock, for unit tests of your own code.
  * @module
  */
 
 export { TestCandidate, type TestLockOptions } from './candidate.js';
+export type { TestOwnOptions } from './lanes.js';
 export { type TestOptions, TestWorld, type TestWorldOptions } from './world.js';

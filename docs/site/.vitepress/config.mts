@@ -86,7 +86,7 @@ export default defineConfig({
       // The try page runs the real library, with stubs for Node and the SDK.
       alias: [
         {
-          find: /^(node:(async_hooks|child_process|console|crypto|dgram|diagnostics_channel|dns|events|fs|http|https|net|os|path|process|stream|util|worker_threads)|@aws-sdk\/(client|util)-dynamodb)$/,
+          find: /^(node:(async_hooks|child_process|console|crypto|dgram|diagnostics_channel|dns|events|fs|http|https|net|os|path|perf_hooks|process|stream|util|worker_threads|zlib)|@aws-sdk\/(client|util)-dynamodb)$/,
           replacement: BROWSER,
         },
       ],

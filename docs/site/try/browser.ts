@@ -34,6 +34,8 @@ export const [accessSync, readdirSync, readFileSync, writeSync] = Array(4).fill(
   unavailable('files'),
 ) as (() => never)[];
 export const constants = {};
+export const [deflateRawSync, inflateRawSync] = Array(2).fill(unavailable('compression')) as (() => never)[];
+export const { performance } = globalThis;
 export const isMainThread = true;
 export const inspect = String;
 export const debuglog = () => ({ enabled: false });

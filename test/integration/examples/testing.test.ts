@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { sendInvoices } from '../../../examples/testing/invoices.js';
 import '../../../examples/testing/handler.js';
 import '../../../examples/testing/job.js';
+import '../../../examples/testing/lanes.js';
 import '../../../examples/testing/lead.js';
 import '../../../examples/testing/locks.js';
 import '../../../examples/testing/vitest.js';

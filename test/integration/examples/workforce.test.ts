@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { downloading, ordering, owning, paying, retrying } from '../../../examples/workforce/submit.js';
+import { downloading, ordering, paying, retrying } from '../../../examples/workforce/submit.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
@@ -36,7 +36,7 @@ test('a worker completes submitted tasks and shuts down gracefully', async () =>
   await cluster.close();
 });
 
-test('a payment is booked with its result, and parts have owners', async () => {
+test('a payment is booked with its result', async () => {
   const { client, work, cluster, poolOf } = await scene();
   const documents = DynamoDBDocumentClient.from(client);
   const me = await cluster.join();
@@ -47,16 +47,7 @@ test('a payment is booked with its result, and parts have owners', async () => {
   const Key = { pk: 'account#a', sk: 'balance' };
   const { Item } = await documents.send(new GetCommand({ TableName: work, Key, ConsistentRead: true }));
   expect(Item?.balance).toBe(5);
-
-  const owned = new Set<number>();
-  await using parts = poolOf('parts');
-  const worker = owning(parts, me, async (part, signal) => {
-    owned.add(part);
-    await new Promise((resolve) => signal.addEventListener('abort', resolve));
-  });
-  await until('all parts are owned', () => owned.size === 64);
-  expect(worker.lanes.length).toBe(64);
-  await Promise.all([parts.close(), pool.close()]);
+  await pool.close();
   await cluster.close();
 });
 

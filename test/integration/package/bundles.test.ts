@@ -39,7 +39,7 @@ test.each([
   ['lib/serverless/index.js', 10, [CLIENT]],
   ['lib/tasks/workforce/index.js', 25, [CLIENT]],
   ['lib/cloud/index.js', 15, ['aws-cdk-lib', 'constructs']],
-  ['lib/testing/index.js', 15, [CLIENT]],
+  ['lib/testing/index.js', 25, [CLIENT]], // it has the code of a pool's lanes
   ['lib/opentelemetry/index.js', 10, ['@opentelemetry/api']],
   ['lib/postgres/index.js', 6, []],
   ['lib/forward/index.js', 6, []],

@@ -89,6 +89,11 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await shutDown(started);
   },
   'workforce/worker.ts': worker('shop', 'sums', [1, 2]),
+  async 'shards/poller.ts'(account, file) {
+    const started = account.start(`examples/${file}`);
+    await started.waitFor('partition 31 is at 1');
+    await shutDown(started);
+  },
   async 'workforce/submitter.ts'(account, file) {
     const { cluster, pool } = account.pool('shop', 'sums');
     pool.work(await cluster.join(), () => 0);
@@ -119,7 +124,7 @@ const WITHOUT_POLICY: Readonly<Record<string, RegExp>> = {
   'a CDK app':
     /(^|\/)stack\.ts$|^(cdk-app|(scheduled-job|container-job|function-job|ecs-service|order-locks|serverless-election)\/app)\.ts$|^python-stack\//,
   'a part of another example':
-    /^(heartbeater-work|metrics|billing\/charge|nestjs\/billing|scheduled-job\/report|schedulers\/on-one-host|search\/(coordinator|scan)|workforce\/lambda)\.ts$/,
+    /^(heartbeater-work|metrics|billing\/charge|nestjs\/billing|scheduled-job\/report|schedulers\/on-one-host|search\/(coordinator|scan)|shards\/(consumer|feed|poll|tenants)|workforce\/lambda)\.ts$/,
   'runs on a local engine or in memory': /^billing\/(run|story|thousand)\.ts$|^(testing|local-loop)\//,
   'sends no request': /^(ecs-service\/start\.sh|forward\/(health|streams)\.ts|serverless-election\/work\.ts)$/,
   'a function that saves a checkpoint, as forward/server.ts does': /^checkpoint\.ts$/,

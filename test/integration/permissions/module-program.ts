@@ -3,7 +3,6 @@
  * default client, whose endpoint a process reads only once.
  */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import { Election } from 'tenure';
@@ -78,12 +77,6 @@ const MODULES: Readonly<Record<string, () => Promise<unknown>>> = {
     await paying.close();
     await tasks.ordering(pool, documents, `${tableName}-work`, { id: 17, body: 'books' });
     await tasks.retrying(pool, ignore);
-    let isOwner = false;
-    tasks.owning(pool, me, async (_, signal) => {
-      isOwner = true;
-      await once(signal, 'abort');
-    });
-    await until('a lane to be owned', () => isOwner);
     await pool.close();
     await cluster.close();
   },
