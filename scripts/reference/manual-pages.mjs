@@ -465,6 +465,24 @@ ${fields(fieldsOf(get('Task')))}
 
 ${fields(fieldsOf(get('TaskResult')))}
 
+## A lane
+
+The function of \`own()\` receives this object. [Shards](../tasks/shards.md) shows how to use it.
+
+${fields(fieldsOf(get('OwnedLane')))}
+
+It also has these methods.
+
+${methods(methodsOf(get('OwnedLane')))}
+
+### Options of \`own()\`
+
+${options(fieldsOf(get('OwnOptions')))}
+
+### Methods of \`pool.lane()\`
+
+${methods(methodsOf(get('LaneOperator')))}
+
 ## The cluster
 
 Import \`Cluster\` from \`tenure/cluster\`, and pass these to \`new Cluster(options)\`.
