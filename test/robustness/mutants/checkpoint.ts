@@ -53,7 +53,10 @@ export const CHECKPOINT_MUTANTS: readonly Mutant[] = [
     name: 'an operator compares `expect` only before the leader has stopped',
     breaks: 'to deeply equal { changed: false, previous: 9 }',
     patches: [
-      operator('if (!this.#isExpected(previous)) return { changed: false, previous };\n    await (json', 'await (json'),
+      operator(
+        'if (!isExpected(this.change, previous)) return { changed: false, previous };\n    await (json',
+        'await (json',
+      ),
     ],
     by: changeTest('is refused if the leader moves the value while it stops'),
   },

@@ -102,15 +102,16 @@ test('lanes() shows no owner after the last worker has closed, although its memb
 });
 
 test('lanes() shows a closing worker as the owner of a shard on which it is still working', async () => {
-  const { world, hand, in: within } = await scene();
-  await within(hand.worker!.close());
+  const world = new WorkforceSimulation(1);
+  const hand = world.addWorker('a', { does: 'nothing' });
+  await world.until('it is a member', () => hand.membership !== undefined);
   const owner = hand.pool.own(hand.membership!, ({ number, signal }) => {
     return new Promise((stop) => number > 0 && signal.addEventListener('abort', stop));
   });
   await world.until('it has all shards', () => owner.lanes.length === LANES);
   void owner.close();
   await world.pass(3_000);
-  const owners = (await within(hand.pool.lanes())).map(({ owner }) => owner);
+  const owners = (await world.answer(hand.pool.lanes())).map(({ owner }) => owner);
   expect(owners).toEqual(['a', ...Array(LANES - 1).fill(undefined)]);
 });
 
