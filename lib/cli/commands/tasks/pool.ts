@@ -39,13 +39,15 @@ export function parseDelayMs(option: string, text: string): number {
 
 /**
  * Opens the pool that the first argument names, and closes it when `use` settles.
+ * @param flags only for a command that can create a pool
  * @throws Failure if the pool does not exist and no tasks table is given
  */
 export async function withPool(
   { args, connection, warn }: CommandCall<object>,
   use: (opened: OpenPool) => Promise<number>,
-  { tasksTable, ...ofCluster }: PoolFlags & Pick<ClusterOptions, 'leaseMs'> = {},
+  flags?: PoolFlags & Pick<ClusterOptions, 'leaseMs'>,
 ): Promise<number> {
+  const { tasksTable, ...ofCluster } = flags ?? {};
   const title = args[0]!;
   const [clusterName, name, ...rest] = title.split('/');
   if (!clusterName || !name || rest.length > 0) {
@@ -55,10 +57,10 @@ export async function withPool(
   await using cluster = await connection.cluster(clusterName, ofCluster);
   const tableName = (await tasksTableOf(cluster, name)) ?? tasksTable;
   if (tableName === undefined) {
+    const remedy = flags ? ` To create it, name its tasks table: --tasks-table ${defaultTable('tasks')}` : '';
     throw usage(
       `Pool ${show(name)} does not exist in cluster ${show(clusterName)} of ${connection.title}: ` +
-        `see ${advised(`pools ${quoted(clusterName)}`)}. ` +
-        `To create it, name its tasks table: --tasks-table ${defaultTable('tasks')}`,
+        `see ${advised(`pools ${quoted(clusterName)}`)}.${remedy}`,
     );
   }
   if (tasksTable !== undefined && plainTableName(tasksTable) !== plainTableName(tableName)) {

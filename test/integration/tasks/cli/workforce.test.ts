@@ -99,7 +99,7 @@ describe('without a worker', () => {
 
     const [counted] = JSON.parse((await tenure(scene, ['pools', scene.name, '--json'])).out);
     expect(counted).toMatchObject({ name: 'sums', tableName: tasksTable, lanes: 2, workers: 0, unowned: 2, open: 4 });
-    expect((await tenure(scene, ['pools', scene.name])).out).toMatch(/\nsums +2 +0 +0 +2 +4 /);
+    expect((await tenure(scene, ['pools', scene.name])).out).toMatch(/\nsums +2 +0 +0 +2 +0 +4 /);
     const lanes = (await tenure(scene, ['lanes', title])).out;
     expect(lanes).toMatch(/^LANE +MEMBER +STATE +OPEN +OLDEST\n0 +- +unowned/);
 
