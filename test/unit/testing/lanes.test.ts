@@ -68,6 +68,7 @@ test('a throw ends the term, and tokens rise across failures and owners', async 
   const tokens = calls.map(({ token }) => token);
   expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
   expect(calls.map(({ fence }) => fence.term)).toEqual(tokens);
+  expect(new Set(errors.map(({ code }) => code))).toEqual(new Set(['WorkFailed']));
 });
 
 test('a return keeps the token and the signal', async () => {
@@ -81,7 +82,7 @@ test('a closing owner can save after its signal has aborted', async () => {
   const { world, owner, calls, errors } = await owning((lane) =>
     untilAborted(lane).then(() => lane.checkpoint.save(7)),
   );
-  await world.settle(owner.election.close());
+  await world.settle(owner.election.close(), 5_000); // well before its lease would end
   await world.until(() => calls.length === 2);
   expect([calls[1]!.checkpoint.value, errors]).toEqual([7, []]);
 });
