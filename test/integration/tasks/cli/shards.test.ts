@@ -1,6 +1,6 @@
 /** The commands on a pool of shards: a lane's checkpoint, failing and hung lanes, and the commands that are only for tasks. */
 import { beforeAll, describe, expect, inject } from 'vitest';
-import { anySet } from '../../../../lib/base/latch.js';
+import { anySet, Latch } from '../../../../lib/base/latch.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
 import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { createWorkTable, type LaneWork, listPools, Workforce } from '../../../../lib/tasks/workforce/index.js';
@@ -138,6 +138,45 @@ describe.concurrent('tenure checkpoint', () => {
 });
 
 describe.concurrent('a pool of shards', () => {
+  test('shows its failing and hung lanes, with their remedies', async ({ cli, scene }) => {
+    const repaired = new Latch();
+    let hangs = false;
+    const { cluster, pool, title } = await shardsOf(scene, async ({ number, signal }) => {
+      if (number === 1 && !repaired.isSet) throw new Error('a bad message');
+      hangs ||= number === 2;
+      await anySet(number === 2 && !repaired.isSet ? repaired : signal);
+    });
+    scene.afterwards(() => repaired.set());
+    await until('the call that hangs', () => hangs);
+    // Lane 2 moves to ben, and returns while ada still waits for that call.
+    await cluster.override('ada', 'down');
+    const ben = pool.own(await cluster.join({ id: 'ben' }), idle);
+    await until('ben to own all lanes', () => ben.lanes.length === 3);
+    await cluster.override('ada', undefined);
+    await ben.close();
+    await until('a failing and a hung lane', async () => {
+      const lanes = await pool.lanes();
+      return (
+        lanes.every(({ owner, isMoving }) => owner === 'ada' && !isMoving) && lanes[1]!.isFailing && lanes[2]!.isHung
+      );
+    });
+
+    const { out, err } = await cli.runInProcess(['lanes', title]);
+    expect(out).toMatch(/\n0 +ada +owned .*\n1 +ada +failing .*\n2 +ada +hung /);
+    expect(err).toMatch(new RegExp(`Lane 1 is failing.* tenure checkpoint get ${title}/1 `));
+    expect(err).toMatch(new RegExp(`Lane 2 is hung.* tenure member down ${scene.name} ada `));
+    expect(JSON.parse((await cli.runInProcess(['lanes', title, '--json'])).out)).toMatchObject([
+      { isFailing: false, isHung: false },
+      { isFailing: true, isHung: false },
+      { isFailing: true, isHung: true },
+    ]);
+    expect(await cli.runInProcess(['pools', scene.name])).toMatchObject({
+      out: expect.stringMatching(/ UNOWNED +FAILING .*\nfeed +3 +1 +0 +0 +2 /),
+      err: expect.stringContaining(`tenure lanes ${title} `),
+    });
+    expect(JSON.parse((await cli.runInProcess(['pools', scene.name, '--json'])).out)).toMatchObject([{ failing: 2 }]);
+  });
+
   test('is neither paused nor joined by `tenure work`', async ({ cli, scene }) => {
     const { cluster, pool, title } = await shardsOf(scene);
     const pause = await cli.runInProcess(['pool', 'pause', title]);
