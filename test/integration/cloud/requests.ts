@@ -2,12 +2,13 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { accessesOf } from '../../support/dynamo-rules/accesses.js';
 
-/** One request: the action, the table or index, and the partition key. */
+/** One request: the action, the table or index, the partition key and the attributes. */
 export interface SeenRequest {
   readonly action: string;
   readonly tableName: string;
   readonly indexName: string | undefined;
   readonly key: string;
+  readonly attributes: readonly string[];
 }
 
 /** Calls `note` for each later request of the client, and returns the client. */

@@ -21,6 +21,7 @@ import { CONTAINER_RUN } from '../../compat/stored/container-run.js';
 import { JsonApi } from '../../support/cells/etcd/json-api.js';
 import { type PolicyStatement, tableArn } from '../../support/dynamo-rules/policy.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
+import { untilAborted } from '../../support/scene.js';
 import { until } from '../../support/until.js';
 import { tenure } from '../cli/in-process.js';
 import { Account, shutDown } from './account.js';
@@ -129,6 +130,14 @@ const pool: Scenario = async (account) => {
     if (key === 'failed') throw new NonRetryableError('no');
   });
   await Promise.all([pool.result('done'), pool.result('failed')]);
+};
+
+/** `ada` owns the lanes of `shop/feed`, and lane 3 has the checkpoint 41. */
+const shards: Scenario = async (account) => {
+  const { cluster, pool } = account.pool('shop', 'feed');
+  await pool.lane(3).setCheckpoint(41);
+  const worker = pool.own(await cluster.join({ id: 'ada' }), untilAborted);
+  await until('ada to own the lanes', () => worker.lanes.length > 0);
 };
 
 const paused: Scenario = (account) => pool(account).then(() => account.pool().pool.pause());
@@ -294,6 +303,9 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   pools: after(paused, 'pools shop'),
   'pool pause': after(pool, 'pool pause shop/sums'),
   'pool resume': after(paused, 'pool resume shop/sums'),
+  'checkpoint get NAME/POOL/LANE': after(shards, 'checkpoint get shop/feed/3'),
+  'checkpoint set NAME/POOL/LANE': after(shards, 'checkpoint set shop/feed/3 42 --expect 41 --yes'),
+  'checkpoint reset NAME/POOL/LANE': after(shards, 'checkpoint reset shop/feed/3 --yes'),
   lanes: after(pool, 'lanes shop/sums'),
   tasks: (account) => after(pool, 'tasks shop/sums')(account).then(() => account.run('tasks shop/sums --failed')),
   'task show': after(pool, 'task show shop/sums failed'),

@@ -18,11 +18,16 @@ const rowsOf = (markdown: string): Row[] =>
 
 const isAction = (code: string): boolean => /^[A-Z][a-z]/.test(code);
 
-const allow = (actions: readonly string[], table: string, keys?: readonly string[]): PolicyStatement => ({
+const allow = (
+  actions: readonly string[],
+  table: string,
+  keys?: readonly string[],
+  attributes?: readonly string[],
+): PolicyStatement => ({
   Effect: 'Allow',
   Action: actions.map((action) => `dynamodb:${action}`),
   Resource: tableArn(table),
-  ...(keys && { Condition: onItemsOf(keys) }),
+  ...(keys && { Condition: onItemsOf(keys, attributes) }),
 });
 
 function tableOf(key: string): string {
@@ -46,7 +51,8 @@ export function policyOfGrant(grant: string): PolicyStatement[] {
   return rows.flatMap(([, actions, patterns]) => {
     if (patterns.length === 0) return policyOfGrant(`${actions[0]}=${names}`);
     const keys = patterns.map((key) => key.replace('NAME', name).replace('POOL', pool));
-    return allow(actions, tableOf(keys[0]!), keys);
+    const attributes = actions.filter((code) => !isAction(code));
+    return allow(actions.filter(isAction), tableOf(keys[0]!), keys, attributes.length > 0 ? attributes : undefined);
   });
 }
 

@@ -8,6 +8,8 @@ export interface Access {
   readonly indexName: string | undefined;
   /** At least the item's key. Of a query, the attributes that it compares for equality; of a scan, none. */
   readonly item: Item;
+  /** The top-level attributes that the request names, in its key, its item or an expression. */
+  readonly attributes: readonly string[];
 }
 
 /** The fields of all requests that name tables and items. */
@@ -17,6 +19,10 @@ interface Input {
   readonly Key?: Item;
   readonly Item?: Item;
   readonly KeyConditionExpression?: string;
+  readonly UpdateExpression?: string;
+  readonly ConditionExpression?: string;
+  readonly FilterExpression?: string;
+  readonly ProjectionExpression?: string;
   readonly ExpressionAttributeNames?: Record<string, string>;
   readonly ExpressionAttributeValues?: Item;
   readonly TransactItems?: readonly Record<string, Input>[];
@@ -54,7 +60,27 @@ function accessOf(action: string, input: Input): Access {
     tableName: TableName,
     indexName: IndexName,
     item: Key ?? Item ?? equalIn(input),
+    attributes: attributesIn(input),
   };
+}
+
+/** A name in an expression that is not a value, a function or a nested attribute. */
+const NAME = /(?<![\w:.#])#?\w+\b(?!\()/g;
+const NO_ATTRIBUTE = /^(SET|REMOVE|ADD|DELETE|AND|OR|NOT|BETWEEN|IN|\d+)$/i;
+
+function attributesIn(input: Input): string[] {
+  const { UpdateExpression, ConditionExpression, KeyConditionExpression, FilterExpression, ProjectionExpression } =
+    input;
+  const expressions = [
+    UpdateExpression,
+    ConditionExpression,
+    KeyConditionExpression,
+    FilterExpression,
+    ProjectionExpression,
+  ];
+  const names = (expressions.join(' ').match(NAME) ?? []).filter((name) => !NO_ATTRIBUTE.test(name));
+  const named = names.map((name) => input.ExpressionAttributeNames?.[name] ?? name);
+  return [...new Set([...Object.keys(input.Key ?? input.Item ?? {}), ...named])];
 }
 
 function equalIn({ KeyConditionExpression = '', ExpressionAttributeNames, ExpressionAttributeValues }: Input): Item {

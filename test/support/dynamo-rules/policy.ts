@@ -22,6 +22,8 @@ export interface Attempt {
   readonly resource: string;
   /** The partition keys. A scan, or a request for the table itself, has none. */
   readonly leadingKeys: readonly string[];
+  /** The attributes that a request to DynamoDB names. */
+  readonly attributes?: readonly string[];
   /** The condition keys of ECS that the request has. */
   readonly keys?: Readonly<Record<string, string | undefined>>;
 }
@@ -40,15 +42,17 @@ function applies({ Action, Resource, Condition = {} }: PolicyStatement, attempt:
   );
 }
 
-function holds(test: string, patterns: Patterns, { leadingKeys, keys }: Attempt): boolean {
+function holds(test: string, patterns: Patterns, { leadingKeys, attributes = [], keys }: Attempt): boolean {
   const [, key] = /^(?:Arn|String)Equals (ecs:\w+|iam:PassedToService|aws:ResourceTag\/.+)$/.exec(test) ?? [];
   if (key !== undefined) return [patterns].flat().some((value) => value === keys?.[key]);
   if (test === 'ArnNotLike aws:PrincipalArn') return !isLike(CALLER, patterns);
-  const [, set, comparison] = /^For(AllValues|AnyValue):String(Like|Equals) dynamodb:LeadingKeys$/.exec(test) ?? [];
+  const [, set, comparison, of] =
+    /^For(AllValues|AnyValue):String(Like|Equals) dynamodb:(LeadingKeys|Attributes)$/.exec(test) ?? [];
   if (set === undefined) throw new Error(`The condition ${test} is not known here.`);
   const matches = (key: string) => (comparison === 'Like' ? isLike(key, patterns) : [patterns].flat().includes(key));
   // As in IAM, `ForAllValues` holds for a request without keys.
-  return set === 'AllValues' ? leadingKeys.every(matches) : leadingKeys.some(matches);
+  const values = of === 'LeadingKeys' ? leadingKeys : attributes;
+  return set === 'AllValues' ? values.every(matches) : values.some(matches);
 }
 
 const WILDCARDS: Readonly<Record<string, string>> = { '*': '.*', '?': '.' };

@@ -95,12 +95,13 @@ export async function startRulesProxy(options: RulesOptions): Promise<RulesProxy
     const kind = isRead(op) ? 'reads' : 'writes';
     const accesses: Request['accesses'][number][] = [];
     for (const access of wanted) {
-      const { action, tableName, indexName, item } = access;
+      const { action, tableName, indexName, item, attributes } = access;
       const schema = ON_ITEMS.test(op) ? await engine.schema(headers, tableName) : undefined;
       const keys = indexName === undefined ? schema : schema?.indexes.get(indexName);
       const partition = textOf(keys ? item[keys.partitionKey] : Object.values(item)[0]);
       const table = indexName === undefined ? tableName : `${tableName}/index/${indexName}`;
-      const attempt = { action, resource: tableArn(table), leadingKeys: partition === undefined ? [] : [partition] };
+      const leadingKeys = partition === undefined ? [] : [partition];
+      const attempt = { action, resource: tableArn(table), leadingKeys, attributes };
       if (policy !== undefined && !isAllowed(policy, attempt)) {
         const message = `User is not authorized to perform: ${action} on resource: ${attempt.resource}`;
         return { outcome: 'denied', reply: errorReply(400, 'AccessDeniedException', message) };

@@ -16,6 +16,7 @@ import { isConditionFailure } from '../../../dynamo/failure.js';
 import { type Item, toItem } from '../../../dynamo/item.js';
 import { type Command, sendCommand } from '../../../dynamo/send.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
+import type { Access } from '../../../names/access.js';
 import { TABLES, type TableKind } from '../../../names/tables.js';
 import {
   type Check,
@@ -38,10 +39,12 @@ interface Target {
   readonly IndexName: string | undefined;
   readonly Key: Item;
   readonly expiry: Item;
+  /** The attribute to update, if the role may not update the expiry. */
+  readonly attribute: string | undefined;
 }
 
-const expiryUpdate = ({ expiry }: Target) => ({
-  UpdateExpression: `SET ${Object.keys(expiry)[0]} = :expiry`,
+const expiryUpdate = ({ expiry, attribute }: Target) => ({
+  UpdateExpression: `SET ${attribute ?? Object.keys(expiry)[0]} = :expiry`,
   ExpressionAttributeValues: { ':expiry': Object.values(expiry)[0]! },
 });
 
@@ -98,12 +101,14 @@ async function allowed(scratch: Scratch, subject: Subject): Promise<Result | und
     return unchecked('no role was named', 'Pass --election, --lock, --cluster, --pool or --cell with your own name.');
   const denied: string[] = [];
   const tried = new Set<string>();
-  for (const { index, actions, keys } of scratch.access) {
+  for (const access of scratch.access) {
+    const { index, actions, keys, attributes } = access;
+    const ofAttributes = attributes === undefined ? '' : ` of ${attributes.join(' and ')}`;
     for (const action of actions.map((one) => one.replace('dynamodb:', ''))) {
       if (action.startsWith('Describe')) continue; // a gateway works without it, and the checks of the table say if it is denied
       for (const pattern of keys) {
-        const request = `${action} on ${pattern}${index === undefined ? '' : ` in the index ${index}`}`;
-        if (!tried.has(request) && !(await isAllowed(scratch, action, pattern, index))) denied.push(request);
+        const request = `${action}${ofAttributes} on ${pattern}${index === undefined ? '' : ` in the index ${index}`}`;
+        if (!tried.has(request) && !(await isAllowed(scratch, action, pattern, access))) denied.push(request);
         tried.add(request);
       }
     }
@@ -140,12 +145,23 @@ async function recordProtected(scratch: Scratch, { name }: Subject): Promise<Res
 /** Some roles need nothing else of a table. */
 export async function mayQuery(scratch: Scratch): Promise<boolean> {
   const access = scratch.access.find(({ actions }) => actions.includes('dynamodb:Query'));
-  return access !== undefined && isAllowed(scratch, 'Query', access.keys[0]!, access.index);
+  return access !== undefined && isAllowed(scratch, 'Query', access.keys[0]!, access);
 }
 
-async function isAllowed(scratch: Scratch, action: string, pattern: string, IndexName?: string): Promise<boolean> {
+async function isAllowed(
+  scratch: Scratch,
+  action: string,
+  pattern: string,
+  { index, attributes }: Pick<Access, 'index' | 'attributes'> = {},
+): Promise<boolean> {
   const Key = scratch.keyIn(scratch.partitionLike(pattern), action);
-  const command = REQUESTS[action]!({ TableName: scratch.tableName, IndexName, Key, expiry: toItem(scratch.expiry) });
+  const command = REQUESTS[action]!({
+    TableName: scratch.tableName,
+    IndexName: index,
+    Key,
+    expiry: toItem(scratch.expiry),
+    attribute: attributes?.[0],
+  });
   try {
     await sendCommand(scratch.client, command);
   } catch (error) {

@@ -72,9 +72,9 @@ export class Api {
     const { tables, metrics } = this.account;
     const accesses = accessesOf(operation, input);
     for (const access of accesses) {
-      const { action, tableName, indexName } = access;
+      const { action, tableName, indexName, attributes } = access;
       const resource = tableArn(indexName ? `${tableName}/index/${indexName}` : tableName);
-      const attempt = { action, resource, leadingKeys: tables.leadingKeysOf(access) };
+      const attempt = { action, resource, leadingKeys: tables.leadingKeysOf(access), attributes };
       const denial = this.#denial(role, attempt, tables.policyOf(tableName));
       if (denial) return denial;
     }
