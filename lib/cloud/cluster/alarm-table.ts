@@ -90,6 +90,16 @@ export const POOL_ALARMS = {
       'THEN, if workers run and lanes stay unowned, the assigner is failing: check the logs of the workers.',
   }),
 
+  lanesFailing: (monitored: MonitoredCluster, pool: string): AlarmSpec => ({
+    metric: monitored.metrics.metricOfPool(pool, 'LanesFailing'),
+    ...above(0),
+    ...minutes(5),
+    describe: (_, when) =>
+      `The work on some lanes kept failing, or hung, ${when}, so their shards stand still. ` +
+      `FIRST list them with their owners: tenure lanes ${monitored.cluster}/${pool}. Read the errors that those owners log. ` +
+      'THEN fix the cause, skip a bad message with `tenure checkpoint set`, or restart an owner whose work hangs.',
+  }),
+
   oldestTask: (monitored: MonitoredCluster, pool: string): AlarmSpec => ({
     metric: monitored.metrics.metricOfPool(pool, 'OldestTask'),
     ...above(Duration.minutes(15).toMilliseconds()),

@@ -141,6 +141,23 @@ test.concurrent('unresponsive members are counted, and many of them engage the b
   expect(await countCluster(later)).toMatchObject({ members: 3, suspects: 3, silent: 3, isBraked: true });
 });
 
+test.concurrent('a failing lane is counted until its work makes progress', async () => {
+  const cluster = clusterOf('shards');
+  cluster.on('error', () => {});
+  const pool = new Workforce({ cluster, name: 'feed', tableName: workTable, lanes: 3 });
+  pools.push(pool);
+  let isBroken = true;
+  pool.own(await cluster.join(), async ({ number, checkpoint, signal }) => {
+    if (number === 1 && isBroken) throw new Error('a bad message');
+    await checkpoint.save('next');
+    await anySet(signal);
+  });
+  const failing = async () => (await countCluster(cluster)).pools[0]?.lanesFailing;
+  await until('one failing lane', async () => (await failing()) === 1);
+  isBroken = false;
+  await until('no failing lane', async () => (await failing()) === 0);
+});
+
 test.concurrent('an unreadable pool is reported and skipped', async () => {
   const cluster = clusterOf('lost');
   const errors: string[] = [];

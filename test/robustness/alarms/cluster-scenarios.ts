@@ -5,7 +5,7 @@ import { TenureCluster } from 'tenure/cloud';
 import type { Account } from '../../support/account/account.js';
 import { synthesise } from '../../support/account/synthesis.js';
 import { MINUTE } from '../../support/account/timeline.js';
-import { expectWidgets, runsSince, settle } from './checks.js';
+import { expectAlarm, expectLog, expectWidgets, runsSince, settle } from './checks.js';
 import { once, type Scenario, type SetUp } from './scenario.js';
 import { type SingleFault, singleFault } from './single-fault.js';
 import { ownFunction, serviceOf } from './user-code.js';
@@ -27,6 +27,20 @@ const clusterOf = (members: number): SetUp => ({
 const THREE = clusterOf(3);
 /** Takes less time, for the faults that one member shows. */
 const SINGLE = clusterOf(1);
+
+const SHARDS: SetUp = {
+  name: 'cluster',
+  kind: 'cluster',
+  assembly: once(() =>
+    synthesise('Shards', (stack) => {
+      const owners = serviceOf(stack, 'shard-owner', 1);
+      const feed = new TenureCluster(stack, 'Shop', { cluster: 'shop' }).addPool('feed');
+      const operator = ownFunction(stack, 'Operator', 'set-checkpoint', Duration.seconds(30));
+      for (const [name, value] of Object.entries(feed.connect(owners))) operator.addEnvironment(name, value);
+      feed.grantOperate(operator);
+    }),
+  ),
+};
 
 const functionOf = ({ functions }: Account, id: string) =>
   functions.find(({ resource }) => resource.path.includes(id))!;
@@ -68,6 +82,30 @@ const FAULTS: readonly SingleFault[] = [
   },
 ];
 
+const LANE_FAILS = { alarm: 'lanesFailing', minutes: 8 };
+
+/** The operator's role first moves a lane to a bad message, and then past it. */
+async function failAndSkip(account: Account): Promise<string> {
+  const setCheckpoint = async (value: string) => {
+    const outcome = await account.until(functionOf(account, '/Operator').invoke(value));
+    assert.ok('result' in outcome, `The checkpoint was not set: ${JSON.stringify(outcome)}`);
+  };
+  (await settle(account))();
+  const since = account.now;
+  await setCheckpoint('before the bad message');
+  const remark = await expectAlarm(account, LANE_FAILS, since);
+  expectLog(account, since, [/WorkFailed/, /The message is invalid/]);
+  expectWidgets(account, ['Failing or hung lanes']);
+
+  const skippedAt = account.now;
+  await setCheckpoint('after the bad message');
+  await account.pass(4 * MINUTE, () => account.firing.length === 0);
+  assert.deepEqual(account.firing, [], 'The alarm did not clear within 4 min.');
+  assert.equal(runsSince(account, skippedAt).length, 1);
+  assert.deepEqual(account.api.denied, []);
+  return `${remark}, cleared after ${((account.now - skippedAt) / MINUTE).toFixed(1)} min`;
+}
+
 async function healthy(account: Account): Promise<undefined> {
   const expectQuiet = await settle(account);
   for (const fn of account.functions) fn.update();
@@ -84,4 +122,5 @@ export const CLUSTER_SCENARIOS: readonly Scenario[] = [
   { setUp: THREE, title: 'healthy', run: healthy },
   singleFault(THREE, { title: 'most members freeze', fires: { brakeOn: 3 }, inject: freezeMost }),
   ...FAULTS.map((fault) => singleFault(SINGLE, fault)),
+  { setUp: SHARDS, title: "a lane's work keeps failing", expectations: [LANE_FAILS], run: failAndSkip },
 ];

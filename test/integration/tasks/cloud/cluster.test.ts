@@ -27,11 +27,12 @@ import { makeStack, Synthesised, withNag } from '../../cloud/template.js';
 
 ignoreStalls();
 
-/** A request as IAM sees it: the action, the table or index, and the partition key. */
+/** A request as IAM sees it: the action, the table or index, the partition key and the attributes. */
 interface Seen {
   readonly action: string;
   readonly on: 'Leases' | 'Work' | 'Work/index/open';
   readonly key: string;
+  readonly attributes: readonly string[];
 }
 
 const GRANTS = ['member', 'observer', 'submitter', 'worker', 'watcher', 'operator'] as const;
@@ -43,9 +44,9 @@ const seen = new Map<Grantee, Seen[]>(GRANTS.map((grantee) => [grantee, []]));
 
 /** A client that records its requests. */
 const clientOf = (grantee: Grantee): DynamoDBClient =>
-  noteRequests(engineClient(leases.endpoint), ({ action, tableName, indexName, key }) => {
+  noteRequests(engineClient(leases.endpoint), ({ action, tableName, indexName, key, attributes }) => {
     const on = tableName === work ? (indexName ? 'Work/index/open' : 'Work') : 'Leases';
-    seen.get(grantee)!.push({ action, on, key });
+    seen.get(grantee)!.push({ action, on, key, attributes });
   });
 
 const clusterOf = (grantee: Grantee) =>
@@ -101,6 +102,7 @@ async function life(): Promise<void> {
   expect((await operated.retryAll()).retried).toBeGreaterThan(0);
   await operated.cancel('c');
   await until('a lane is owned', () => owned);
+  expect(await poolOf(operator, 'shards').lane(0).setCheckpoint(1)).toMatchObject({ changed: true });
   for (const { name, tableName } of await until('the pools', () => listPools(watcher))) {
     await until('the lanes', () => new Workforce({ cluster: watcher, name, tableName }).lanes());
     await until('the counts', () => new Workforce({ cluster: watcher, name, tableName }).counts());
@@ -132,8 +134,8 @@ test('each grant allows exactly the requests that are sent', async () => {
   cluster.grantMember(roles.member);
   cluster.grantObserve(roles.observer);
   pools[0]!.grantSubmit(roles.submitter);
-  pools[0]!.grantOperate(roles.operator);
   for (const pool of pools) {
+    pool.grantOperate(roles.operator);
     pool.grantWork(roles.worker);
     pool.grantObserve(roles.watcher);
   }
@@ -145,8 +147,13 @@ test('each grant allows exactly the requests that are sent', async () => {
     on === 'Leases' ? `{${arns.Leases}!Arn}` : on.replace('Work', `{${arns.Work}!Arn}`);
   for (const grantee of GRANTS) {
     const requests = seen.get(grantee)!;
-    const may = ({ action, on, key }: Seen) =>
-      isAllowed(deployment, { by: idOf(grantee), action, on: arnOf(on), context: { 'dynamodb:LeadingKeys': [key] } });
+    const may = ({ action, on, key, attributes }: Seen) =>
+      isAllowed(deployment, {
+        by: idOf(grantee),
+        action,
+        on: arnOf(on),
+        context: { 'dynamodb:LeadingKeys': [key], 'dynamodb:Attributes': [...attributes] },
+      });
     expect(requests.length, grantee).toBeGreaterThan(0);
     expect(
       requests.filter((request) => !may(request)),
@@ -202,7 +209,9 @@ test('the example with services and a function passes cdk-nag and the rules', ()
   shopCluster(stack, web, workers, api);
   const template = new Synthesised(withNag(stack));
   const alarms = Object.keys(template.of('AWS::CloudWatch::Alarm'));
-  const ofPool = ['DeadTasks', 'FailedTasks', 'LanesUnowned', 'OldestTask'].map((name) => `Pool-sums/${name}`);
+  const ofPool = ['DeadTasks', 'FailedTasks', 'LanesFailing', 'LanesUnowned', 'OldestTask'].map(
+    (name) => `Pool-sums/${name}`,
+  );
   const names = ['BrakeOn', 'DeadLetters', 'NoMembers', ...ofPool, 'RegistrarErrors'];
   expect(alarms.sort()).toEqual(names.map((name) => `Shop/Monitoring/${name}`));
   const variablesOf = (task: string) => {
