@@ -16,6 +16,7 @@ export function useOfPlan({ use, claimants, lanes }: LanePlan): PoolUse | undefi
 
 /**
  * The use that the next plan stores. If a plan has none, it is that of most lanes' owners, or else of the first worker.
+ * Only ready owners count, because the acknowledgement of a dead one may be from a release that did not mark tasks.
  * @param ready the workers that may be given lanes
  */
 export function nextUse(
@@ -24,8 +25,9 @@ export function nextUse(
   ready: readonly string[],
 ): PoolUse | undefined {
   if (plan.use !== undefined) return plan.use;
-  const owners = plan.lanes.flatMap(({ owner = '' }) => acks.get(owner) ?? []).map(useOfWorker);
-  if (owners.length === 0) return ready.map((worker) => useOfWorker(acks.get(worker)!))[0];
+  const uses = new Map(ready.map((worker) => [worker, useOfWorker(acks.get(worker)!)]));
+  const owners = plan.lanes.flatMap(({ owner = '' }) => uses.get(owner) ?? []);
+  if (owners.length === 0) return uses.values().next().value;
   return 2 * owners.filter((use) => use === 'shards').length >= owners.length ? 'shards' : 'tasks';
 }
 
