@@ -105,10 +105,12 @@ test('lanes() shows a closing worker as the owner of a shard on which it is stil
   const world = new WorkforceSimulation(1);
   const hand = world.addWorker('a', { does: 'nothing' });
   await world.until('it is a member', () => hand.membership !== undefined);
+  const started = new Set<number>();
   const owner = hand.pool.own(hand.membership!, ({ number, signal }) => {
+    started.add(number);
     return new Promise((stop) => number > 0 && signal.addEventListener('abort', stop));
   });
-  await world.until('it has all shards', () => owner.lanes.length === LANES);
+  await world.until('it works on all shards', () => started.size === LANES);
   void owner.close();
   await world.pass(3_000);
   const owners = (await world.answer(hand.pool.lanes())).map(({ owner }) => owner);

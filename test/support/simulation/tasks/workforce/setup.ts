@@ -18,6 +18,7 @@ export async function workforceOf(
 ): Promise<[WorkforceSimulation, ...WorkerProcess[]]> {
   const sim = new WorkforceSimulation(1);
   sim.ownsLanes = options?.does === 'lanes';
+  if (sim.ownsLanes) sim.drainMs = options?.leaseMs ?? LEASE_MS; // the scenarios count in leases
   for (let n = 0; n < workers; n += 1) {
     sim.addWorker(String.fromCharCode(97 + n), options);
     await owned(sim);
