@@ -23,6 +23,7 @@ export const TESTS = {
     ...under(
       'simulation/tasks',
       'cluster/simulation',
+      'shards/simulation',
       'workforce/simulation',
       'workforce/crash-spread',
       'workforce/load',
@@ -63,7 +64,7 @@ export const TESTS = {
   releases: [
     'robustness/mixed-',
     'robustness/outcomes/mixed-',
-    ...under('compat', 'checkpoint', 'container-run', 'held-run', 'mixed-pause', 'turn', 'waiter-hint'),
+    ...under('compat', 'checkpoint', 'container-run', 'held-run', 'mixed-lanes', 'mixed-pause', 'turn', 'waiter-hint'),
   ],
   outcomes: ['robustness/outcomes/'],
 };

@@ -335,7 +335,7 @@ export const LONG_PARTS = {
     steps: [
       ...dueAfter([...ELECTION, 'lib/simulation/'], seeds('election', 20_000)),
       ...dueAfter([...ELECTION, 'lib/log/', 'lib/tasks/cluster/', TASK_CHECKERS], seeds('cluster', 2_000)),
-      ...dueAfter([...ELECTION, 'lib/tasks/', TASK_CHECKERS], seeds('workforce', 300)),
+      ...dueAfter([...ELECTION, 'lib/tasks/', TASK_CHECKERS], seeds('workforce', 300), seeds('shards', 300)),
       ...dueAfter(
         [...ALL_CELLS, 'test/support/simulation/cells/'],
         ...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count)),

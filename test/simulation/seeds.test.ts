@@ -11,7 +11,7 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('election, seed %i', async (seed) => 
   expect((await simulate(seed)).violations).toEqual([]);
 });
 
-test.each(['cluster', 'workforce'] as const)('%s, seed 1', async (kind) => {
+test.each(['cluster', 'shards', 'workforce'] as const)('%s, seed 1', async (kind) => {
   const { world } = await CHAOS[kind](1);
   expect(world.events).toBeGreaterThan(0);
 });

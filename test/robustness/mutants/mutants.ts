@@ -31,6 +31,7 @@ import { RECIPE_MUTANTS } from './recipes.js';
 import { REGISTRY_MUTANTS } from './registry.js';
 import { RELAY_MUTANTS } from './relay.js';
 import { SESSION_MUTANTS } from './sessions.js';
+import { SHARD_MUTANTS } from './shards.js';
 import { SLOW_MUTANTS } from './slow.js';
 import { SNAPSHOT_MUTANTS } from './snapshots.js';
 import { TABLE_MUTANTS } from './table.js';
@@ -58,6 +59,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBER_GUARDIAN_MUTANTS,
   ...PEERS_MUTANTS,
   ...WORKFORCE_MUTANTS,
+  ...SHARD_MUTANTS,
   ...TASK_FAILURE_MUTANTS,
   ...TASK_OUTCOME_MUTANTS,
   ...TASK_ORDER_MUTANTS,

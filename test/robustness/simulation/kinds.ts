@@ -15,6 +15,7 @@ export const KINDS = [
   'registry',
   'registry-partial',
   'registry-lasting',
+  'shards',
   'workforce',
 ] as const;
 

@@ -33,6 +33,10 @@
  * In a third of the seeds of clusters and pools, every member has a guardian and `wake`, and in another third some do.
  * A guardian's release can be late, lost or never sent. Datagrams can be lost, late, doubled or forged.
  *
+ * The kind `shards` runs pollers that save their checkpoints with `items`, on a table with DynamoDB's rule for transaction
+ * conflicts. Their work throws, returns, hangs and saves late, while two operators skip and replay records. Each other
+ * record must take effect exactly once, tokens must never fall, and every lane must catch up in the end.
+ *
  * etcd and the registry run on the simulated cell without their sockets. A naive model of each protocol follows the
  * cell's log. A response is correct if the model would give it in one of the states that the model passes through
  * between the request and the response.

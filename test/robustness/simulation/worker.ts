@@ -19,6 +19,7 @@ import { SCENARIOS } from '../../support/simulation/election/scenarios.js';
 import { RECIPE_SCENARIOS } from '../../support/simulation/recipes/scenarios.js';
 import { PEERS_SCENARIOS } from '../../support/simulation/tasks/cluster/peers/scenarios.js';
 import { CLUSTER_SCENARIOS } from '../../support/simulation/tasks/cluster/scenarios.js';
+import { SHARD_SCENARIOS } from '../../support/simulation/tasks/shards/scenarios.js';
 import { WORKFORCE_SCENARIOS } from '../../support/simulation/tasks/workforce/scenarios.js';
 import type { SimulationKind } from './kinds.js';
 
@@ -36,6 +37,7 @@ const ALL_SCENARIOS = {
   ...CLUSTER_SCENARIOS,
   ...PEERS_SCENARIOS,
   ...WORKFORCE_SCENARIOS,
+  ...SHARD_SCENARIOS,
   ...RECIPE_SCENARIOS,
   ...CONTAINER_SCENARIOS,
   ...CELL_SCENARIOS,

@@ -25,6 +25,7 @@ interface Input {
   readonly KeyConditionExpression?: string;
   readonly ExpressionAttributeNames?: Record<string, string>;
   readonly ExpressionAttributeValues?: Item;
+  readonly ReturnValues?: string;
   readonly Limit?: number;
   readonly ScanIndexForward?: boolean;
   readonly ConsistentRead?: boolean;
@@ -160,7 +161,7 @@ export class MemoryTable {
     this.#put(key, is);
     this.later(() => this.#replicate(key));
     this.changed(was, is);
-    return { Attributes: is };
+    return { Attributes: input.ReturnValues === 'ALL_OLD' ? was : is };
   }
 
   #put(key: string, item: Item | undefined): void {

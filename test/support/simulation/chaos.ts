@@ -12,6 +12,7 @@ import { LEASES } from './cells/etcd/partial-leases.js';
 import { chaos as registries } from './cells/registry/chaos.js';
 import { TIMERS } from './cells/registry/partial-timers.js';
 import { chaos as clusters } from './tasks/cluster/chaos.js';
+import { chaos as shards } from './tasks/shards/chaos.js';
 import { chaos as workforces } from './tasks/workforce/chaos.js';
 
 export const CHAOS = {
@@ -30,5 +31,6 @@ export const CHAOS = {
   registry: registries,
   'registry-partial': (seed: number) => randomOutage(TIMERS, seed),
   'registry-lasting': (seed: number) => randomFailure(TIMERS, seed),
+  shards,
   workforce: workforces,
 } satisfies Record<SimulationKind, unknown>;

@@ -1,0 +1,397 @@
+/** Mutants of a lane's terms and failures, of an operator's change of its checkpoint, and of a pool's use. */
+import { at, type Mutant } from './mutant.js';
+
+const runner = at('lib/tasks/workforce/lanes/lane-runner.ts');
+const term = at('lib/tasks/workforce/lanes/lane-term.ts');
+const progress = at('lib/tasks/workforce/lanes/lane-progress.ts');
+const operator = at('lib/tasks/workforce/lanes/lane-operator.ts');
+const store = at('lib/tasks/workforce/lanes/checkpoint-store.ts');
+const use = at('lib/tasks/workforce/lanes/pool-use.ts');
+const session = at('lib/tasks/workforce/lanes/session.ts');
+const assigner = at('lib/tasks/workforce/lanes/assigner.ts');
+const assign = at('lib/tasks/workforce/lanes/assign.ts');
+const workforce = at('lib/tasks/workforce/workforce.ts');
+const directory = at('lib/tasks/cluster/directory.ts');
+const registration = at('lib/tasks/cluster/registration.ts');
+const watch = at('lib/tasks/cluster/watch.ts');
+const requests = at('lib/tasks/workforce/tasks/requests.ts');
+const context = at('lib/tasks/cluster/context.ts');
+
+export const SHARD_MUTANTS: readonly Mutant[] = [
+  {
+    number: 2400,
+    name: "a failure does not end the lane's term",
+    breaks: 'a failure aborts the signal',
+    patches: [runner("        term.stop('threw');\n", '')],
+    by: { scenario: "a lane's work throws, and a branch of it writes later" },
+  },
+  {
+    number: 2401,
+    name: "a return ends the lane's term",
+    breaks: 'a return does not end the term',
+    patches: [
+      runner(
+        '      // Work that has returned still',
+        '      term.stopped.set();\n      // Work that has returned still',
+      ),
+    ],
+    by: { scenario: "a lane's work starts a consumer once, and returns" },
+  },
+  {
+    number: 2402,
+    name: "a failed health check does not end the lane's term",
+    breaks: 'a failed health check ends the term',
+    patches: [runner("() => term.stop('unhealthy')", '() => {}')],
+    by: { scenario: "one lane's health check fails" },
+  },
+  {
+    number: 2403,
+    name: "a refused write does not end the lane's term",
+    breaks: 'a refused write ends the term',
+    patches: [term("() => this.stop('refused')", '() => {}')],
+    by: { scenario: 'a call hangs after a refused write' },
+  },
+  {
+    number: 2404,
+    name: 'an owner takes a token from a revision that has revoked its lane',
+    breaks: 'S15',
+    patches: [runner('if (!isMine || rev <= this.#used)', 'if (rev <= this.#used)')],
+    by: { scenario: 'a lane is revoked while its owner needs a token' },
+  },
+  {
+    number: 2405,
+    name: "an owner takes tokens above the plan's revision",
+    breaks: 'S15',
+    patches: [
+      runner(
+        '    const { session, lane } = this;\n',
+        '    const { session, lane } = this;\n    if (lane) return ++this.#used;\n',
+      ),
+    ],
+    by: { scenario: 'lanes fail for minutes, and then move' },
+  },
+  {
+    number: 2406,
+    name: 'each token costs a write of the plan',
+    breaks: 'one write of the plan provides many tokens',
+    patches: [session('TOKENS_PER_RISE = 100', 'TOKENS_PER_RISE = 1')],
+    by: { scenario: 'lanes fail for minutes, and then move' },
+  },
+  {
+    number: 2407,
+    name: 'a closing worker waits for a token',
+    breaks: 'it closes without waiting for the token',
+    patches: [runner(', anySet(revoked)])', '])')],
+    by: { scenario: 'a worker closes while it cannot get a token' },
+  },
+  {
+    number: 2408,
+    name: 'an owner does not skip the tokens that its fence has passed',
+    breaks: 'it skips the tokens',
+    patches: [runner('    this.#used = Math.min(token, rev);\n', '')],
+    by: { scenario: "a lane's fence is ahead of its owner" },
+  },
+  {
+    number: 2409,
+    name: "a fence above the plan's revision is not reported",
+    breaks: 'a token that the pool has not issued is reported',
+    patches: [runner('if (token <= rev) return;', 'if (token) return;')],
+    by: { scenario: "a lane's fence is ahead of its owner" },
+  },
+  {
+    number: 2410,
+    name: 'a lane that cannot start is not failing',
+    breaks: 'a lane that cannot start is failing',
+    patches: [runner('        this.#progress.failedToStart();\n', '')],
+    by: { scenario: "a lane's fence cannot be raised" },
+  },
+  {
+    number: 2411,
+    name: 'every error of a stopping lane is silent',
+    breaks: 'another error is reported',
+    patches: [runner(' && isAbortError(cause)', '')],
+    by: { scenario: "a lane's work throws while it stops" },
+  },
+  {
+    number: 2412,
+    name: 'the refused save of a stopping lane is silent',
+    breaks: 'a refused save is reported',
+    patches: [runner(" && !isTenureError(cause, 'LeadershipLost')", '')],
+    by: { scenario: "a lane's work throws while it stops" },
+  },
+  {
+    number: 2413,
+    name: 'the abort of another signal is silent',
+    breaks: "another signal's abort is reported",
+    patches: [runner('owned.signal.aborted && ', '')],
+    by: { scenario: "a lane's work throws while it stops" },
+  },
+  {
+    number: 2414,
+    name: 'a failing lane reports every failure',
+    breaks: 'at most once per heartbeat',
+    patches: [runner('mono - this.#reportedAt < timings.renewMs', 'false')],
+    by: { scenario: 'a lane keeps failing, and then stops' },
+  },
+  {
+    number: 2415,
+    name: 'the last failure of a failing lane is not reported',
+    breaks: 'the last failure is reported',
+    patches: [runner(' && !this.lane.revoked.isSet', '')],
+    by: { scenario: 'a lane keeps failing, and then stops' },
+  },
+  {
+    number: 2416,
+    name: 'a lane is failing after two failures',
+    breaks: 'two failures are not shown',
+    patches: [progress('FAILING_AFTER = 3', 'FAILING_AFTER = 2')],
+    by: { scenario: 'a lane fails twice, and another three times' },
+  },
+  {
+    number: 2417,
+    name: 'a call that lasts is no progress',
+    breaks: 'a call that lasts a lease clears them',
+    patches: [progress(' || ranMs() >= proofMs', '')],
+    by: { scenario: 'a lane fails twice, and another three times' },
+  },
+  {
+    number: 2418,
+    name: 'a changed checkpoint is no progress',
+    breaks: 'a changed checkpoint is progress',
+    patches: [progress('checkpoint() !== startedFrom || ', '')],
+    by: { scenario: 'a lane fails often, but makes progress' },
+  },
+  {
+    number: 2419,
+    name: 'a return is no progress',
+    breaks: 'a return is progress',
+    patches: [progress('!hasFailed || this.#hasProgressed()', 'this.#hasProgressed()')],
+    by: { scenario: 'a lane fails often, but makes progress' },
+  },
+  {
+    number: 2420,
+    name: 'a long timeout passes for progress',
+    breaks: 'a long timeout is no progress',
+    patches: [progress('2 * this.#failedAfterMs', '0')],
+    by: { scenario: 'a lane fails slowly, or saves the same checkpoint' },
+  },
+  {
+    number: 2421,
+    name: "an operator's change counts as a failure",
+    breaks: "an operator's change is no failure",
+    patches: [runner(" && term.cause !== 'operator');", ');')],
+    by: { scenario: 'an operator interrupts a lane again and again' },
+  },
+  {
+    number: 2422,
+    name: 'every call that outlasts `drainMs` is abandoned',
+    breaks: 'no call starts beside it',
+    patches: [runner('if (isAbandoned) return;', 'return;')],
+    by: { scenario: 'a slow call outlasts an outage' },
+  },
+  {
+    number: 2423,
+    name: 'a call whose health check has failed is never abandoned',
+    breaks: 'the lane continues without it',
+    patches: [runner("term.cause === 'unhealthy' || ", '')],
+    by: { scenario: 'a call hangs, and its health check fails' },
+  },
+  {
+    number: 2424,
+    name: 'a call that an operator has stopped is never abandoned',
+    breaks: 'the lane continues without it',
+    patches: [runner(" || term.cause === 'operator'", '')],
+    by: { scenario: 'an operator changes the checkpoint of a call that hangs' },
+  },
+  {
+    number: 2425,
+    name: 'a lane that waits for its call is not shown',
+    breaks: 'the waiting lane is shown',
+    patches: [runner('this.#isHung = !done.isSet;', '')],
+    by: { scenario: 'a call hangs after a refused write' },
+  },
+  {
+    number: 2426,
+    name: "a lane that waits for an earlier session's call is not shown",
+    breaks: 'the waiting lane is shown',
+    patches: [session("this.isBusy(number) ? 'hung' : undefined", 'undefined')],
+    by: { scenario: 'a slow call outlasts an outage' },
+  },
+  {
+    number: 2427,
+    name: 'a closing worker reports an overrun',
+    breaks: 'a closing worker reports no overrun',
+    patches: [runner(' && !session.isClosing', '')],
+    by: { scenario: 'a call is slow to stop while its worker closes' },
+  },
+  {
+    number: 2428,
+    name: "an operator's change interrupts every lane",
+    breaks: 'the other lane is not interrupted',
+    patches: [runner(' && fence.attempt !== term.ownership.attempt', '')],
+    by: { scenario: "an operator skips a lane's message" },
+  },
+  {
+    number: 2429,
+    name: 'an owner misses a change that is made while it raises the fence',
+    breaks: 'the work is interrupted',
+    patches: [
+      runner('this.#followOperators(term, changed)', 'this.#followOperators(term, this.session.checkpointsChanged)'),
+    ],
+    by: { scenario: 'an operator writes before the owner has the reply to its raise' },
+  },
+  {
+    number: 2430,
+    name: "an operator's change keeps the owner token",
+    breaks: 'the running call can commit nothing more',
+    patches: [store('{ attempt: id, mark: id,', '{ mark: id,')],
+    by: { scenario: "an operator skips a lane's message" },
+  },
+  {
+    number: 2431,
+    name: "an operator's write does not name the previous change",
+    breaks: 'the later write is refused',
+    patches: [store(", oneOf('changedBy', [seen.changedBy])", '')],
+    by: { scenario: 'two operators change one lane' },
+  },
+  {
+    number: 2432,
+    name: "the table does not compare an operator's expectation",
+    breaks: 'the table compares the expected value',
+    patches: [store('if (isExpected) when', 'if (false) when')],
+    by: { scenario: 'an owner moves the checkpoint that a distant operator expects' },
+  },
+  {
+    number: 2433,
+    name: "an operator overwrites the fence of a lane's first owner",
+    breaks: 'S15',
+    patches: [store("when: [absent('term')]", 'when: []')],
+    by: { scenario: "a lane's first owner comes between an operator's read and write" },
+  },
+  {
+    number: 2434,
+    name: 'an operator does not recognise its own change',
+    breaks: 'the operator recognises its own change',
+    patches: [operator('if (found?.changedBy === id)', 'if (false)')],
+    by: { scenario: "the reply to an operator's change is lost, and the work goes on" },
+  },
+  {
+    number: 2435,
+    name: "an operator repeats its change over another operator's",
+    breaks: 'the later write is refused',
+    patches: [operator('found?.changedBy !== seen?.changedBy', 'false')],
+    by: { scenario: 'two operators change one lane' },
+  },
+  {
+    number: 2436,
+    name: 'an operator does not tell the owner of a change whose outcome is unknown',
+    breaks: 'the owner is told all the same',
+    patches: [operator("isTenureError(error, 'RequestFailed')", 'false')],
+    by: { scenario: 'an operator gets no reply at all' },
+  },
+  {
+    number: 2437,
+    name: 'an operator changes a lane of release 0.15',
+    breaks: 'the change is refused',
+    patches: [operator('ack.failingLanes !== undefined', 'true')],
+    by: { scenario: "a lane's owner runs release 0.15" },
+  },
+  {
+    number: 2438,
+    name: 'a dead owner of release 0.15 blocks a change',
+    breaks: 'a dead owner is no obstacle',
+    patches: [operator(' && isLive(entry)', '')],
+    by: { scenario: "a lane's owner runs release 0.15" },
+  },
+  {
+    number: 2439,
+    name: 'an operator changes a lane of a pool of tasks',
+    breaks: 'a pool of tasks has no checkpoints',
+    patches: [operator("useOfPlan(plan) === 'tasks'", 'false')],
+    by: { scenario: 'an owner of shards joins a pool of tasks' },
+  },
+  {
+    number: 2440,
+    name: 'a worker of the other use waits in silence',
+    breaks: 'the other use is reported once',
+    patches: [session('!isEnding && plan?.use ===', 'false && plan?.use ===')],
+    by: { scenario: 'a worker of tasks joins a pool of shards' },
+  },
+  {
+    number: 2441,
+    name: 'the assigner gives shards to a worker of tasks',
+    breaks: 'the assigner gives it no shard',
+    patches: [assigner(' && useOfWorker(acks.get(worker)!) === use', '')],
+    by: { scenario: 'a worker of tasks that does not know the rule waits in a pool of shards' },
+  },
+  {
+    number: 2442,
+    name: "a dead owner decides a pool's use",
+    breaks: 'a dead owner does not',
+    patches: [use('uses.get(owner) ?? []', '(acks.has(owner) ? useOfWorker(acks.get(owner)!) : [])')],
+    by: { scenario: 'a plan of an earlier release has no use' },
+  },
+  {
+    number: 2443,
+    name: 'a pool of shards can be paused',
+    breaks: 'a pause of shards is refused',
+    patches: [workforce("useOfPlan(plan))) === 'shards'", "useOfPlan(plan))) === 'never'")],
+    by: { scenario: 'an operator pauses a pool of shards, and one of tasks' },
+  },
+  {
+    number: 2444,
+    name: "a short lease shortens a shard's time to stop",
+    breaks: 'a shard has 30 s to stop',
+    patches: [session('role.tasks ? 0 : SHARD_DRAIN_MS', '0')],
+    by: { scenario: 'a shard needs longer than a short lease to stop' },
+  },
+  {
+    number: 2445,
+    name: 'the oldest worker keeps the lanes of every small pool',
+    breaks: 'each worker gets some of the pools',
+    patches: [assign('(share === 0 && compareSuffixes(a, b)) || ', '')],
+    by: { scenario: 'workers start one after the other, with many pools of one lane' },
+  },
+  {
+    number: 2446,
+    name: 'discover() falls back to members that are down',
+    breaks: 'a draining member is the last resort',
+    patches: [directory("member.status !== 'down'", 'member')],
+    by: { scenario: 'no member is up' },
+  },
+  {
+    number: 2447,
+    name: 'discover() does not prefer a failed member to a draining one',
+    breaks: 'a member that has failed comes before a draining one',
+    patches: [directory('available, up, leased', 'available, leased')],
+    by: { scenario: 'no member is up' },
+  },
+  {
+    number: 2448,
+    name: 'join() waits out an outage in silence',
+    breaks: 'a long outage is one warning',
+    patches: [registration('      outage.onFailure(error);\n', '')],
+    by: { scenario: 'join() waits out an outage' },
+  },
+  {
+    number: 2449,
+    name: 'watch() waits out an outage in silence',
+    breaks: 'a long outage is one warning',
+    patches: [watch('        outage.onFailure(error);\n', '')],
+    by: { scenario: 'watch() waits out an outage' },
+  },
+  {
+    number: 2450,
+    name: 'result() waits out an outage in silence',
+    breaks: 'a long outage is one warning',
+    patches: [requests('    outage.onFailure(error);\n', '')],
+    by: { scenario: 'result() waits out an outage' },
+  },
+  {
+    number: 2451,
+    name: 'an outage is a warning although a listener has heard of it',
+    breaks: 'a listener gets no warning',
+    patches: [context("emitter.hasListener('error')", 'false')],
+    by: { scenario: 'join() waits out an outage' },
+  },
+];
