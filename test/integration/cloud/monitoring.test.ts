@@ -693,7 +693,7 @@ describe('alarms that notify nobody', () => {
     expect(reports(stack).sort()).toEqual([
       '/Stack/Cell/Monitoring: 4 of 4 alarms will notify nobody',
       '/Stack/Monitoring: 14 of 14 alarms will notify nobody',
-      '/Stack/Shop/Monitoring: 6 of 6 alarms will notify nobody',
+      '/Stack/Shop/Monitoring: 7 of 7 alarms will notify nobody',
     ]);
     expect(JSON.stringify(new Synthesised(stack).json)).toContain('14 of 14 alarms will notify nobody: set monitoring');
   });
