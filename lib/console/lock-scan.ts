@@ -3,14 +3,9 @@ import type { TenureError } from '../base/errors.js';
 import type { Item } from '../dynamo/item.js';
 import { type ScanTally, scanPage } from '../dynamo/scan.js';
 import type { LockId } from '../recipes/lock-keys.js';
+import type { OnceKey } from '../recipes/once/unknown-keys.js';
 import type { Table } from '../recipes/operator/leases.js';
-import {
-  type HeldLease,
-  lockOrKeyIn,
-  locksAndKeys,
-  needsOperator,
-  type OnceKey,
-} from '../recipes/operator/table-scan.js';
+import { type HeldLease, lockOrKeyIn, locksAndKeys, needsOperator } from '../recipes/operator/table-scan.js';
 import type { LockList, LockRows } from './locks-view.js';
 
 /** A page is 1 MB. */

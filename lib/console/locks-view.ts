@@ -1,6 +1,7 @@
 /** The JSON that the locks page receives. It never has the result of a `Once`. */
 import type { LockId } from '../recipes/lock-keys.js';
-import type { HeldLease, OnceKey } from '../recipes/operator/table-scan.js';
+import type { OnceKey } from '../recipes/once/unknown-keys.js';
+import type { HeldLease } from '../recipes/operator/table-scan.js';
 import type { Reading } from './sample.js';
 
 export interface LockRows {

@@ -52,7 +52,7 @@ export class MemoryOnce {
   }
 }
 
-function released({ holder, dead, ...kept }: LeaseRecord, previous: string, at: number): LeaseRecord {
+function released({ holder, dead, waiter, ...kept }: LeaseRecord, previous: string, at: number): LeaseRecord {
   return { ...kept, beat: kept.beat + 1, vacatedAt: at, reason: 'resigned', previous };
 }
 

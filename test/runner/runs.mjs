@@ -341,7 +341,7 @@ export const LONG_PARTS = {
         ...Object.entries(SEEDS_OF_CELLS).map(([kind, count]) => seeds(kind, count)),
       ),
       ...dueAfter(
-        [...ELECTION, 'lib/recipes/', 'test/support/simulation/recipes/'],
+        [...ELECTION, 'lib/recipes/', 'lib/http/api/once', 'test/support/simulation/recipes/'],
         vitest(`5000 seeds from ${TONIGHT}: work that runs once`, ['test/simulation/recipes/once-world'], {
           env: { SIMULATION_SEEDS: '5000', SIMULATION_SEED: `${TONIGHT}` },
         }),

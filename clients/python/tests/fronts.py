@@ -29,6 +29,8 @@ class Handler(BaseHTTPRequestHandler):
 
 
 class Server(ThreadingHTTPServer):
+    request_queue_size = 128
+
     def finish_request(self, *args: object) -> None:
         with contextlib.suppress(OSError):  # the client has left, or has refused the certificate
             super().finish_request(*args)
@@ -63,7 +65,7 @@ def front(see: Callable = lambda _: None, **faults: list) -> str:
         def do_POST(self) -> None:
             is_invoke = self.path.endswith("/invocations")
             headers = {name.lower(): value for name, value in self.headers.items()}
-            sent = self.read()
+            sent = self.sent = self.read()
             event = json.loads(sent) if is_invoke else {"rawPath": self.path, "headers": headers, "body": sent}
             planned = faults.get(event["rawPath"].split("/")[-1])
             fault = planned.pop(0) if planned else None

@@ -45,6 +45,30 @@ describe.concurrent('once run', () => {
     expect(boots.map(({ stdout }) => stdout)).toEqual(Array(4).fill('own\n'));
   });
 
+  test("--store-output and --input share the library's result and input", async ({ cli, scene }) => {
+    const flags = ['--store-output', '--input', '{"b": 1, "a": 2}'];
+    const first = await run(cli, scene, '--never-repeat', 'echo \'{ "id": 7 }\'', ...flags).ended;
+    expect(first).toMatchObject({ code: 0, out: '{ "id": 7 }\n' });
+    const input = { a: 2, b: 1 };
+    expect(await onceOf(scene, 'v1', scene.name).run(expect.unreachable, { ...NEVER, input })).toEqual({ id: 7 });
+    expect(JSON.parse((await run(cli, scene, '--never-repeat', 'exit 9', ...flags).ended).out)).toEqual({ id: 7 });
+    const other = await run(cli, scene, '--never-repeat', 'exit 9', '--input', '3').ended;
+    expect([other.code === 0, other.err]).toEqual([false, expect.stringContaining('another `input`')]);
+  });
+
+  test.for(['echo text', 'head -c 3000000 /dev/zero | tr "\\0" 1'])(
+    'with --store-output, the output of `%s` is passed on, and leaves the key done without a result',
+    async (script, { cli, scene }) => {
+      const { code, out, err } = await run(cli, scene, '--never-repeat', script, '--store-output').ended;
+      expect([code, out.length, err]).toEqual([
+        5,
+        script === 'echo text' ? 5 : 3e6,
+        expect.stringContaining('resolve'),
+      ]);
+      expect(await onceOf(scene, 'v1', scene.name).status()).toMatchObject({ state: 'done', lacksResult: true });
+    },
+  );
+
   test('a failure blocks the key, until the printed command forgets it', async ({ cli, scene }) => {
     expect(await run(cli, scene, '--never-repeat', 'exit 9').ended).toMatchObject({ code: 9 });
     const blocked = await run(cli, scene, '--never-repeat', 'echo ran >> "$1"').ended;

@@ -5,9 +5,17 @@ const writes = at('lib/recipes/once/writes.ts');
 const start = at('lib/recipes/once/start.ts');
 const perform = at('lib/recipes/once/perform.ts');
 
+const nextStep = at('lib/recipes/once/next-step.ts');
+const operator = at('lib/recipes/once/operator.ts');
+const invocation = at('lib/recipes/once/invocation.ts');
+const routes = at('lib/http/api/once.ts');
+
 const contract = (test: string) => ({ file: 'test/contract/recipes/once.test.ts', test });
 const rule = (test: string) => ({ file: 'test/unit/recipes/once.test.ts', test });
-const WORLD = { file: 'test/simulation/recipes/once-world.test.ts', test: 'no fault repeats an effect' };
+const WORLD = { file: 'test/simulation/recipes/once-world.test.ts', test: 'in the library, no fault' };
+const HTTP_WORLD = { ...WORLD, test: 'over HTTP, no fault' };
+const route = (test: string) => ({ file: 'test/unit/http/once.test.ts', test });
+const load = (test: string) => ({ file: 'test/simulation/recipes/once-load.test.ts', test });
 
 export const ONCE_MUTANTS: readonly Mutant[] = [
   {
@@ -60,7 +68,7 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
     number: 2116,
     name: 'another input gets the result',
     breaks: 'the result is of another input',
-    patches: [at('lib/recipes/once/caller.ts')('input !== this.input', 'false')],
+    patches: [nextStep('input !== asker.input', 'false')],
     by: WORLD,
   },
   {
@@ -74,21 +82,21 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
     number: 2118,
     name: 'a cancelled start blocks the key',
     breaks: 'a cancelled start frees the key',
-    patches: [start('await undo(item, seen?.lease, ownership).catch(onError);', '')],
+    patches: [start('await undo(item, seen?.lease, ownership, stop, patienceMs);', '')],
     by: rule('a first call that is cancelled'),
   },
   {
     number: 2119,
     name: 'a caller that must not repeat takes over after a crash',
     breaks: 'the effect happened twice',
-    patches: [start("record?.state === 'started' && !caller.isRepeatable", 'false')],
+    patches: [nextStep("state === 'free' || asker.isRepeatable", 'true')],
     by: WORLD,
   },
   {
     number: 2120,
     name: 'a live runner is taken over',
     breaks: 'a call failed',
-    patches: [start('isHeld(seen.record) && !seen.hasExpired', 'false')],
+    patches: [nextStep('!isFree(lease) && !hasExpired', 'false')],
     by: WORLD,
   },
   {
@@ -116,7 +124,133 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
     number: 2124,
     name: 'an operator replaces a live runner',
     breaks: 'a live runner is left alone',
-    patches: [at('lib/recipes/once/operator.ts')('isHeld(lease) && !item.permit.see(lease).hasExpired', 'false')],
+    patches: [operator('isHeld(lease) && !hasExpired', 'false')],
     by: rule('changes nothing under a live runner'),
+  },
+  {
+    number: 2500,
+    name: 'a later operator does not let an earlier one go first',
+    breaks: 'the earlier operator wins',
+    patches: [operator('turnAt !== undefined && mono < turnAt', 'false')],
+    by: rule('is not overtaken'),
+  },
+  {
+    number: 2501,
+    name: 'a try that was running at the lookup is forgotten',
+    breaks: 'a stale lookup is refused',
+    patches: [at('lib/recipes/once/once.ts')("if (expected.state === 'running') return false;", '')],
+    by: rule('was running at the lookup'),
+  },
+  {
+    number: 2502,
+    name: "a heartbeat's lease outlasts the invocation",
+    breaks: 'a redelivery ends in time',
+    patches: [invocation('Math.max(MIN_LEASE_MS, remainingMs)', 'leaseMs')],
+    by: rule('the first redelivery'),
+  },
+  {
+    number: 2503,
+    name: 'work that must not repeat has half of the invocation as its lease',
+    breaks: 'healthy work keeps its lease',
+    patches: [invocation('isRepeatable ? remainingMs / 2 : remainingMs', 'remainingMs / 2')],
+    by: rule('through a stall'),
+  },
+  {
+    number: 2504,
+    name: 'starts do not give way to running tries',
+    breaks: 'load leaves no outcome unknown',
+    patches: [at('lib/recipes/once/pacing.ts')('this.#running === 0', 'true')],
+    by: load('keys at once'),
+  },
+  {
+    number: 2505,
+    name: 'a result waits behind reads and starts',
+    breaks: 'a result goes first',
+    patches: [at('lib/recipes/once/item.ts')("this.inTurn('leader', send)", "this.inTurn('other', send)")],
+    by: load('where results go first'),
+  },
+  {
+    number: 2506,
+    name: 'a cancelled wait waits out the throttling',
+    breaks: 'a cancelled wait ends soon',
+    patches: [start('throttled === sent.size', 'false')],
+    by: load('is cancelled while writes are throttled'),
+  },
+  {
+    number: 2507,
+    name: 'over HTTP, a start writes over a version that it does not name',
+    breaks: 'a late copy of start has changed the key',
+    patches: [routes('attempt?.version !== version', 'attempt === undefined')],
+    by: HTTP_WORLD,
+  },
+  {
+    number: 2508,
+    name: 'over HTTP, a call whose start has expired may not start again',
+    breaks: 'although no work had an effect',
+    patches: [routes('safeToRepeat || isOwn', 'safeToRepeat')],
+    by: HTTP_WORLD,
+  },
+  {
+    number: 2509,
+    name: 'over HTTP, giving up does not cancel a start in flight',
+    breaks: 'a late copy of start has changed the key',
+    patches: [routes('!isOwn && request.hadNoEffect', 'false')],
+    by: HTTP_WORLD,
+  },
+  {
+    number: 2510,
+    name: 'over HTTP, a recovery that gives up frees the key',
+    breaks: 'a recovery frees nothing',
+    patches: [routes('request.hadNoEffect && !isRecovery(lease)', 'request.hadNoEffect')],
+    by: route('a recovery that gives up'),
+  },
+  {
+    number: 2511,
+    name: 'over HTTP, every failure frees the key',
+    breaks: 'the effect happened twice',
+    patches: [routes('request.hadNoEffect && !isRecovery(lease)', '!isRecovery(lease)')],
+    by: HTTP_WORLD,
+  },
+  {
+    number: 2512,
+    name: 'over HTTP, a result is stored although its transaction has failed',
+    breaks: 'only the transaction counts',
+    patches: [routes('request.inTransaction ? store.read(o)', 'false ? store.read(o)')],
+    by: route('only its transaction'),
+  },
+  {
+    number: 2513,
+    name: 'over HTTP, any text is an attempt',
+    breaks: 'only the server draws an attempt',
+    patches: [at('lib/http/api/once-attempt.ts')('formatAttempt(item, { owner, version }) === text', 'true')],
+    by: route('own id is refused'),
+  },
+  {
+    number: 2514,
+    name: 'over HTTP, a repeated start is granted without a write',
+    breaks: 'a grant follows a write',
+    patches: [routes('record?.lease.mark === mark', 'record?.lease.attempt === owner')],
+    by: route('only after a new write'),
+  },
+  {
+    number: 2515,
+    name: 'over HTTP, a call that has failed can start again',
+    breaks: 'a failed call stays ended',
+    patches: [routes("isOwn && lease.reason === 'resigned'", 'false')],
+    by: route('used up'),
+  },
+  {
+    number: 2516,
+    name: 'over HTTP, the silence of an earlier version ends a lease',
+    breaks: 'a renewed lease stays',
+    patches: [routes('seen?.version === versionOf(lease)', 'seen !== undefined')],
+    by: route('has watched the current version'),
+  },
+  {
+    number: 2517,
+    name: "over HTTP, an input's numbers are rounded",
+    breaks: 'no input is rounded',
+    patches: [at('lib/recipes/once/json.ts')('if (isExact) return', 'return')],
+    by: route('a float would round'),
   },
 ];

@@ -41,7 +41,7 @@ try {
     ...CREDENTIALS_ENV,
     AWS_ENDPOINT_URL: engine.endpoint,
     TENURE_TABLE: table.tableName,
-    LEASE_API: (await startAgent({ ...options, locks: ['orders', 'accounts'] })).url,
+    LEASE_API: (await startAgent({ ...options, locks: ['orders', 'accounts'], once: ['charges'] })).url,
     ELECTION_API: (await startAgent(options)).url,
     LIBRARY_API: `http://127.0.0.1:${(library.address() as AddressInfo).port}`,
     TLS_PEM: key + cert,

@@ -134,6 +134,119 @@ describe('after a crash', () => {
   });
 });
 
+describe('operators', () => {
+  const ACTIONS = {
+    resolve: (once, status) => once.resolve(status, 'ch_42'),
+    forget: (once, status) => once.forget(status),
+  };
+
+  test.each([
+    ['resolve', 'forget'],
+    ['forget', 'resolve'],
+    ['resolve', 'resolve'],
+  ])('%s is not overtaken by a later %s, for which a redelivery has expired the lease', async (first, later) => {
+    const { world, ben, cleo } = await crashed();
+    await world.pass(5_000);
+    const redelivery = cleo.charge.run(endless, NEVER).catch(() => {});
+    await world.pass(6_000);
+    const status = (await world.settle(ben.charge.status()))!;
+    const earlier = ACTIONS[first](ben.charge, status);
+    await world.settle(redelivery);
+    const ends = await world.settle(Promise.all([earlier, ACTIONS[later](cleo.charge, status)]));
+    expect(ends, 'the earlier operator wins').toEqual([true, false]);
+  });
+
+  test('one who is killed while waiting delays the next by a lease at most', async () => {
+    const { world, ben, cleo } = await crashed();
+    await world.pass(11_000);
+    const status = (await world.settle(ben.charge.status()))!;
+    void ben.charge.resolve(status, 'ch_42');
+    await world.pass(1_000);
+    ben.kill();
+    const since = world.nowMs;
+    expect(await world.settle(cleo.charge.forget(status))).toBe(true);
+    expect(world.nowMs - since).toBeLessThan(11_500);
+  });
+
+  test('a try that was running at the lookup is not forgotten', async () => {
+    const { world, ben } = await crashed();
+    const status = (await world.settle(ben.charge.status()))!;
+    await world.pass(20_000);
+    expect([status.state, await world.settle(ben.charge.forget(status))], 'a stale lookup is refused').toEqual([
+      'running',
+      false,
+    ]);
+  });
+});
+
+describe('in a function with a timeout of 3 s', () => {
+  function invoke(world: TestWorld, host, work, options) {
+    const endsAt = world.nowMs + 3_000;
+    const context = { getRemainingTimeInMillis: () => endsAt - world.nowMs };
+    return host.charge.run(work, { ...options, context }).catch(({ code }) => code);
+  }
+
+  test.each([
+    { diesAtMs: 3_000, options: REPEATABLE, end: 'paid' },
+    { diesAtMs: 100, options: REPEATABLE, end: 'paid' },
+    { diesAtMs: 3_000, options: NEVER, end: 'OutcomeUnknown' },
+    { diesAtMs: 100, options: NEVER, end: 'Busy' },
+  ])(
+    'the first redelivery after a death at $diesAtMs ms ends in time, with $end',
+    async ({ diesAtMs, options, end }) => {
+      const { world, ada, ben } = scene();
+      void invoke(world, ada, endless, options);
+      await world.pass(diesAtMs);
+      ada.kill();
+      const got = await world.settle(invoke(world, ben, () => ben.wait(500, 'paid'), options));
+      expect([got, world.nowMs - diesAtMs < 3_000], 'a redelivery ends in time').toEqual([end, true]);
+    },
+  );
+
+  test('work that must not repeat keeps its lease through a stall of 2 s', async () => {
+    const { world, ada, ben } = scene();
+    async function work({ signal }) {
+      ada.cutOff();
+      await ada.wait(2_000);
+      ada.reconnect();
+      signal.throwIfAborted();
+      return 'paid';
+    }
+    const first = invoke(world, ada, work, NEVER);
+    await world.pass(500);
+    const ends = await world.settle(Promise.all([first, invoke(world, ben, endless, NEVER)]));
+    expect(ends, 'healthy work keeps its lease').toEqual(['paid', 'paid']);
+  });
+
+  test('a call without the context says why it waits, but only in Lambda', async () => {
+    const { world, ben, cleo } = await crashed();
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    onTestFinished(() => void [vi.unstubAllEnvs(), warn.mockRestore()]);
+    void ben.charge.run(endless, NEVER).catch(() => {});
+    await world.pass(2_000);
+    ben.kill();
+    expect(warn).not.toHaveBeenCalled();
+    vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'charger');
+    void cleo.charge.run(endless, NEVER).catch(() => {});
+    await world.pass(2_000);
+    expect(warn.mock.calls).toEqual([
+      [expect.stringContaining('`context`'), expect.objectContaining({ code: 'NoContext' })],
+    ]);
+  });
+});
+
+test('a start whose reply an outage of 70 s has hidden still runs its work', async () => {
+  const { world, ada, ben, errorOf } = scene();
+  ada.loseReply();
+  const call = ada.charge.run(() => 'paid', NEVER);
+  while ((await world.settle(ben.charge.status())) === undefined);
+  ada.cutOff();
+  expect(await errorOf(ben.charge.run(endless, NEVER))).toMatchObject({ code: 'OutcomeUnknown' });
+  await world.pass(60_000);
+  ada.reconnect();
+  expect(await world.settle(call), 'unstarted work is not unknown').toBe('paid');
+});
+
 test.each([0, 3_600_000])('an operator whose clock is %i ms ahead changes nothing under a live runner', async (ms) => {
   const { world, ada, ben } = scene();
   const running = ada.charge.run(() => ada.wait(60_000, 'paid'), NEVER);
@@ -213,6 +326,7 @@ test.each([
   for (const { charge } of [ada, ben]) {
     const error = await errorOf(charge.run(charge === ada.charge ? () => value : endless, REPEATABLE));
     expect([error.code, inspect(error).includes('secret')]).toEqual([code, false]);
+    expect(error.returned).toBe(charge === ada.charge ? value : undefined);
   }
   const status = (await world.settle(ben.charge.status()))!;
   expect(status).toMatchObject({ state: 'done', lacksResult: true });

@@ -22,8 +22,9 @@ interface ForgetFlags extends SettleFlags {
 
 const TOKEN = "the try's token, as shown by `tenure once status`";
 const WAITS = 'It waits out the lease of a crashed runner. Exits with 6 if a try is running, or has changed meanwhile.';
-/** Each key of a list may have to wait out a lease. */
-const KEYS_AT_ONCE = 100;
+/** Each key of a list may have to wait out a lease, so many wait together, and each reads seldom. */
+const KEYS_AT_ONCE = 1_000;
+const LIST_POLL_MS = 5_000;
 
 export function registerOnceSettling(once: Command, toAction: ToAction): void {
   once
@@ -100,8 +101,9 @@ async function forget(call: CommandCall<ForgetFlags>): Promise<number> {
     return EXIT.failed;
   const state = options.done ? 'done' : 'unknown';
   const limiter = new Limiter(KEYS_AT_ONCE);
+  const pace = keys.length > 1 ? { pollMs: LIST_POLL_MS } : {};
   const forgetOne = async ({ token, ...id }: ListedKey): Promise<number> =>
-    report(call, { ...id, token }, (await onceOf(call, id).forget({ state, token })) && 'forgotten');
+    report(call, { ...id, token }, (await onceOf(call, { ...id, ...pace }).forget({ state, token })) && 'forgotten');
   // Every key is reported, also if another has failed.
   const ends = await Promise.allSettled(keys.map((key) => limiter.run(() => forgetOne(key))));
   const failure = ends.find((end) => end.status === 'rejected');

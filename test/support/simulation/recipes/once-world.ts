@@ -1,6 +1,9 @@
 /**
  * One random run of a `Once`: two to five processes call it for one key, under kills, pauses, outages, and lost, late
  * and duplicated requests. Afterwards an operator settles the key, and a last caller must get its answer.
+ *
+ * With `overHttp`, most callers or all are clients of the lease API's routes, on two servers. Their requests suffer the same
+ * faults, and a copy of each arrives again at the end.
  */
 import { sleep } from '../../../../lib/base/clock.js';
 import { isTenureError } from '../../../../lib/base/errors.js';
@@ -8,12 +11,15 @@ import { toItem } from '../../../../lib/dynamo/item.js';
 import { Once, type OnceLease } from '../../../../lib/recipes/index.js';
 import { faultsOf } from '../tasks/cluster/faults.js';
 import { LEASE_MS } from '../tasks/cluster/table.js';
+import { OnceHttpCall } from './once-client.js';
+import { OnceServers } from './once-servers.js';
 import { OPTIONS, type Process, RecipeSimulation } from './simulation.js';
 
 /** What the callers say about a repeat. In `mixed`, some calls are recoveries whose look-up fails. */
 const MODES = ['never', 'harmless errors', 'mixed', 'transaction', 'repeatable'] as const;
 const FAULTS = ['request lost', 'reply lost', 'late landing', 'duplicate', 'error 500', 'slow'] as const;
 const EXPECTED_CODES = ['OutcomeUnknown', 'InputMismatch', 'RequestFailed'];
+const KEY = 'order-17';
 const ACCOUNT = { pk: { S: 'account' }, sk: { S: 'x' } };
 const DEBIT = {
   Key: ACCOUNT,
@@ -25,6 +31,7 @@ const DEBIT = {
 interface Call {
   readonly process: Process;
   runs: number;
+  http?: OnceHttpCall;
   /** `result`, or the code or message of its error. */
   end?: string;
 }
@@ -43,16 +50,22 @@ export class OnceWorld {
   readonly #isCalm: boolean;
   readonly #finished = new Set<number>();
   readonly #results = new Set<string>();
+  readonly #servers: OnceServers | undefined;
+  readonly #httpShare: number;
   #isStormy: boolean;
+  /** Whether a try has ended in a way that may leave the outcome unknown. */
+  #hasDoubt = false;
   #effects = 0;
   #lastStarted: number | undefined;
 
-  constructor(seed: number) {
+  constructor(seed: number, { overHttp = false } = {}) {
     this.mode = MODES[seed % MODES.length]!;
     this.#isCalm = seed % 23 === 0;
     this.#isStormy = !this.#isCalm;
     const rate = this.#isCalm ? 0 : [0, 0.01, 0.03, 0.08][Math.floor(seed / MODES.length) % 4]!;
     this.#sim = new RecipeSimulation(seed, Object.fromEntries(FAULTS.map((fault) => [fault, rate])));
+    this.#servers = overHttp ? new OnceServers(this.#sim, 2) : undefined;
+    this.#httpShare = seed % 3 === 0 ? 0.6 : 1;
     this.#sim.table.items.set('account x', { ...ACCOUNT, n: { N: '0' } });
     this.#sim.table.changed = (_, { state, expiresAt }) => {
       if (state?.S === 'started' && expiresAt !== undefined) this.violations.push('an unknown outcome can expire');
@@ -78,6 +91,7 @@ export class OnceWorld {
     sim.cease();
     await this.#untilSettled();
     await sim.pass(4 * LEASE_MS); // requests that are still in the network land
+    await this.#sendLateCopies();
     await this.#lastCall();
     this.#checkTotals();
     return this;
@@ -88,12 +102,13 @@ export class OnceWorld {
   }
 
   #once({ effects }: Process): Once {
-    return new Once({ ...OPTIONS, key: 'order-17', onError: () => {} }, effects);
+    return new Once({ ...OPTIONS, key: KEY, onError: () => {} }, effects);
   }
 
   #harm(process: Process): void {
     const { random } = this.#sim;
     const harm = random.pick(['kill', 'freeze', 'cutOff'] as const);
+    this.#hasDoubt ||= harm === 'kill';
     if (harm === 'kill') process.machine.alive = false;
     else faultsOf(this.#sim, random)[harm](process);
   }
@@ -120,19 +135,19 @@ export class OnceWorld {
       this.#lastStarted = receipt.call;
       return isRecovery ? Promise.reject(new Error('the look-up failed')) : this.#work(process, lease, receipt);
     };
-    this.#once(process)
-      .run(work, { input: receipt.input, safeToRepeat, signal: stop.signal })
-      .then(
-        (result) => {
-          call.end = 'result';
-          this.#checkResult(result as Receipt, receipt.input);
-        },
-        (error) => {
-          call.end = error.code ?? error.message;
-          const isExpected = isTenureError(error) ? EXPECTED_CODES.includes(error.code) : !(error instanceof TypeError);
-          if (this.#isCalm || !isExpected) this.violations.push(`a call failed: ${error.stack}`);
-        },
-      );
+    if (this.#servers && random.withProbability(this.#httpShare))
+      call.http = new OnceHttpCall(this.#servers, process, KEY);
+    (call.http ?? this.#once(process)).run(work, { input: receipt.input, safeToRepeat, signal: stop.signal }).then(
+      (result) => {
+        call.end = 'result';
+        this.#checkResult(result as Receipt, receipt.input);
+      },
+      (error) => {
+        call.end = error.code ?? error.message;
+        const isExpected = isTenureError(error) ? EXPECTED_CODES.includes(error.code) : !(error instanceof TypeError);
+        if (this.#isCalm || !isExpected) this.violations.push(`a call failed: ${error.stack}`);
+      },
+    );
     return call;
   }
 
@@ -144,8 +159,11 @@ export class OnceWorld {
       await sleep(process.machine.clock, stepMs);
     };
     await step();
-    if (random.withProbability(0.4) && lease.signal.aborted) return 'stopped early';
-    if (this.#risks(0.15)) throw new Error('refused');
+    const stopsEarly = random.withProbability(0.4) && lease.signal.aborted;
+    const isRefused = !stopsEarly && this.#risks(0.15);
+    this.#hasDoubt ||= !isRefused || this.mode === 'never';
+    if (stopsEarly) return 'stopped early';
+    if (isRefused) throw new Error('refused');
     if (this.mode === 'transaction') {
       const { Key, ExpressionAttributeValues, ...rest } = lease.complete(receipt).Update;
       const completion = { ...rest, Key: toItem(Key), ExpressionAttributeValues: toItem(ExpressionAttributeValues) };
@@ -178,6 +196,24 @@ export class OnceWorld {
     return this.#sim.until('every call ends', () => this.calls.every(hasEnded));
   }
 
+  /** The requests of a call that has ended may still end a dead lease, but change no state, token or result. */
+  async #sendLateCopies(): Promise<void> {
+    const sim = this.#sim;
+    const stateOf = () => {
+      const { state, term, result } = [...sim.table.items.values()].find((item) => item.state) ?? {};
+      return state === undefined || state.S === 'free' ? 'free' : JSON.stringify([state, term, result]);
+    };
+    const before = stateOf();
+    const sent = this.calls.flatMap(({ http, end }) => (end === undefined ? [] : (http?.sent ?? [])));
+    const distinct = new Map(
+      sent.map(([route, body]) => [JSON.stringify([route, { ...body, seen: 0 }]), [route, body]]),
+    );
+    for (const [route, body] of [...distinct.values(), ...[...distinct.values()].reverse()]) {
+      await sim.answer(this.#servers!.serve(route, body));
+      if (stateOf() !== before) return void this.violations.push(`a late copy of ${route} has changed the key`);
+    }
+  }
+
   /** If the outcome is unknown, an operator looks up whether the effect has happened. */
   async #lastCall(): Promise<void> {
     const sim = this.#sim;
@@ -189,6 +225,9 @@ export class OnceWorld {
     }
     if (this.mode === 'transaction' || this.mode === 'repeatable')
       this.violations.push('repeatable work stays blocked');
+    // The library gives up on a write after 30 s, but these clients never do.
+    const isExact = this.calls.every(({ http }) => http) && ['never', 'harmless errors'].includes(this.mode);
+    if (isExact && !this.#hasDoubt) this.violations.push('the outcome is unknown although no work had an effect');
     const operator = this.#once(sim.start());
     const status = (await sim.answer(operator.status()))!;
     const hadEffect = this.#effects > 0;

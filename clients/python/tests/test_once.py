@@ -1,0 +1,224 @@
+"""`Once` against a real agent. The routes' own rules are tested in their simulation."""
+
+import asyncio
+import json
+import logging
+import os
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import boto3
+import pytest
+from fronts import forward, front, throttled
+from support import LONG_MS, agent, background, eventually, hang, own_key, spy, until
+from tenure import InputMismatch, LockTimeout, LockUnavailable, Once, OutcomeUnknown, ResultNotStored, once
+
+NEVER = {"safe_to_repeat": False}
+
+
+def charge(api=None, key=None, **options):
+    """This test's key. Its lease is long, so a key that becomes free was released."""
+    return Once(api or agent(), "charges", key or own_key(), **{"lease_ms": LONG_MS, **options})
+
+
+def fails(error):
+    def work(_):
+        raise error
+
+    return work
+
+
+def reply_lost(route):
+    def fault(handler):
+        forward({"rawPath": handler.path, "body": handler.sent})
+        handler.drop()
+
+    return {route: [None, fault] if route == "start" else [fault]}
+
+
+class Context:
+    def __init__(self, left_ms):
+        self.ends_at = time.monotonic() + left_ms / 1000
+
+    def get_remaining_time_in_millis(self):
+        return int((self.ends_at - time.monotonic()) * 1000)
+
+
+def test_a_first_call_takes_three_requests_and_a_duplicate_one():
+    sent = []
+    one = charge(sign=spy(lambda route, _: sent.append(route)))
+    assert one.run(lambda _: {"id": 2**70, "to": "Zoë"}, input={"cents": 30}, **NEVER) == {"id": 2**70, "to": "Zoë"}
+    assert one.run(hang, input={"cents": 30.0}, **NEVER)["id"] == 2**70
+    assert sent == ["start", "start", "finish", "start"]
+    with pytest.raises(InputMismatch):
+        one.run(hang, input={"cents": 31}, **NEVER)
+
+
+def test_twenty_duplicates_get_one_result_and_only_one_of_them_polls():
+    polls, runs = [], []
+    one = charge(sign=spy(lambda _, body: "seen" in body and polls.append(body["id"])))
+
+    def work(_):
+        runs.append(1)
+        until(lambda: max(map(polls.count, polls), default=0) >= 8)
+        assert sum(polls.count(caller) > 3 for caller in set(polls)) == 1
+        return "paid"
+
+    with ThreadPoolExecutor(20) as threads:
+        assert list(threads.map(lambda _: one.run(work, **NEVER), range(20))) == ["paid"] * 20
+    assert runs == [1]
+
+
+def test_an_error_blocks_the_key_unless_it_proves_that_nothing_has_happened():
+    def is_refused(error):
+        return isinstance(error, ConnectionRefusedError)
+
+    for error in (ConnectionRefusedError(), TimeoutError()):
+        with pytest.raises(type(error)):
+            charge().run(fails(error), safe_to_repeat=is_refused)
+    with pytest.raises(OutcomeUnknown) as unknown:
+        charge().run(hang, safe_to_repeat=is_refused)
+    assert charge().run(lambda lease: lease.token, safe_to_repeat=True) > unknown.value.token
+
+
+@pytest.mark.parametrize("route", ["start", "finish"])
+def test_a_lost_reply_runs_the_work_once(route):
+    runs = []
+    assert charge(front(**reply_lost(route))).run(lambda _: runs.append(1) or "paid", **NEVER) == "paid"
+    assert runs == [1]
+
+
+def test_a_call_that_gives_up_after_a_lost_reply_leaves_the_key_free():
+    faults = reply_lost("start")["start"] + [throttled] * 1000
+    with pytest.raises(LockUnavailable):
+        charge(front(start=faults), timeout=1).run(hang, **NEVER)
+    assert charge(timeout=20).run(lambda _: "paid", **NEVER) == "paid"
+
+
+def test_a_result_that_is_not_json_is_in_the_error_and_its_work_is_done():
+    value = {"secret": object()}
+    with pytest.raises(ResultNotStored) as first:
+        charge().run(lambda _: value, **NEVER)
+    assert first.value.returned is value
+    with pytest.raises(ResultNotStored):
+        charge().run(hang, safe_to_repeat=True)
+
+
+def test_a_completion_commits_with_its_transaction_or_not_at_all():
+    dynamodb = boto3.client("dynamodb", region_name="eu-west-1")
+    item = {"pk": {"S": own_key()}, "sk": {"S": "debit"}}
+    debit = {"Put": {"TableName": "python", "Item": item, "ConditionExpression": "attribute_not_exists(pk)"}}
+
+    def work(lease):
+        try:
+            lease.write(dynamodb, [debit, lease.complete("paid")])
+        except dynamodb.exceptions.TransactionCanceledException:
+            return "declined"
+
+    def unsent(lease):
+        lease.complete("paid")
+        return "paid"
+
+    assert charge().run(work, safe_to_repeat=True) == "paid"
+    assert charge(key=f"{own_key()} again").run(work, safe_to_repeat=True) == "declined"
+    with pytest.raises(OutcomeUnknown):
+        charge(key=f"{own_key()} unsent").run(unsent, safe_to_repeat=True)
+
+
+def test_the_decorator_finds_the_context_and_fits_the_lease_and_the_wait_to_it():
+    bodies = []
+    options = {"key": lambda event, _: event["id"], "sign": spy(lambda _, body: bodies.append(body)), **NEVER}
+
+    @once(agent(), "charges", **options)
+    def handler(event, context, *, lease):
+        return lease.held()
+
+    assert handler({"id": own_key()}, Context(60_000)) is True
+    assert 0 < bodies[0]["remainingMs"] <= 60_000
+    began = threading.Event()
+    background(lambda: charge(key=f"{own_key()} slow").run(lambda _: (began.set(), hang()), **NEVER))
+    began.wait()
+    with pytest.raises((LockTimeout, LockUnavailable)):
+        handler({"id": f"{own_key()} slow"}, Context(1_000))
+
+
+def test_a_function_without_its_context_says_why_it_waits(caplog):
+    os.environ["AWS_LAMBDA_FUNCTION_NAME"] = "charger"
+    began = threading.Event()
+    background(lambda: charge().run(lambda _: (began.set(), hang()), **NEVER))
+    began.wait()
+    with caplog.at_level(logging.WARNING, "tenure"):
+        background(lambda: charge().run(hang, **NEVER))
+        until(lambda: "Pass Lambda's `context`" in caplog.text)
+
+
+def test_many_coroutines_share_a_limited_number_of_requests():
+    in_flight, most, guard = [0], [0], threading.Lock()
+
+    def counted(handler):
+        with guard:
+            in_flight[0] += 1
+            most[0] = max(most[0], in_flight[0])
+        reply = forward({"rawPath": handler.path, "body": handler.sent})
+        with guard:
+            in_flight[0] -= 1
+        handler.reply(*reply)
+
+    api = front(start=[counted] * 1000)
+
+    async def main():
+        calls = (charge(api, f"{own_key()} {n}").run_async(lambda _, n=n: asyncio.sleep(0, n), **NEVER) for n in range(60))
+        return await asyncio.gather(*calls)
+
+    assert asyncio.run(main()) == list(range(60))
+    assert 1 < most[0] <= 16
+
+
+def test_no_try_starts_just_after_a_result_was_throttled():
+    events = []
+
+    def throttle(handler):
+        events.append("throttled")
+        throttled(handler)
+
+    api = front(lambda event: events.append(json.loads(event["body"])["key"]), finish=[throttle] * 3)
+    first = background(lambda: charge(api).run(lambda _: "paid", **NEVER))
+    until(lambda: events.count("throttled") == 2)
+    charge(api, f"{own_key()} next").run(lambda _: events.append("next has begun"), **NEVER)
+    first.join()
+    assert events.count("throttled") == 3
+    assert own_key() not in events[events.index("next has begun") :]
+
+
+def test_a_cancellation_frees_an_unstarted_key_and_keeps_a_finished_result():
+    async def cancelled_at(route, key):
+        reached, go_on = threading.Event(), threading.Event()
+
+        def delayed(handler):
+            reached.set()
+            go_on.wait()
+            handler.reply(*forward({"rawPath": handler.path, "body": handler.sent}))
+
+        def refused(handler):
+            reached.set()
+            throttled(handler)
+
+        api = front(start=[None, delayed]) if route == "start" else front(finish=[refused] * 3)
+        task = asyncio.create_task(charge(api, key).run_async(lambda _: asyncio.sleep(0, "first"), **NEVER))
+        await eventually(reached.is_set)
+        task.cancel()
+        go_on.set()
+        await asyncio.wait([task])
+        assert task.cancelled()
+
+    for route, expected in {"start": "second", "finish": "first"}.items():
+        key = f"{own_key()} {route}"
+        asyncio.run(cancelled_at(route, key))
+        assert charge(key=key, timeout=30).run(lambda _: "second", **NEVER) == expected
+
+
+@pytest.mark.parametrize("options", [{"safe_to_repeat": None}, {"safe_to_repeat": ValueError}, {**NEVER, "context": 3}])
+def test_bad_options_are_refused_before_any_request(options):
+    with pytest.raises(TypeError):
+        charge("http://127.0.0.1:1").run(hang, **options)
