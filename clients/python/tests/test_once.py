@@ -6,31 +6,33 @@ import logging
 import os
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 import boto3
 import pytest
-from fronts import forward, front, throttled
+from fronts import Handler, forward, front, throttled
 from support import LONG_MS, agent, background, eventually, hang, own_key, spy, until
-from tenure import InputMismatch, LockTimeout, LockUnavailable, Once, OutcomeUnknown, ResultNotStored, once
+from tenure import InputMismatch, LockTimeout, LockUnavailable, Once, OnceLease, OutcomeUnknown, ResultNotStored, once
 
 NEVER = {"safe_to_repeat": False}
 
 
-def charge(api=None, key=None, **options):
+def charge(api: str | None = None, key: str | None = None, **options: Any) -> Once:
     """This test's key. Its lease is long, so a key that becomes free was released."""
     return Once(api or agent(), "charges", key or own_key(), **{"lease_ms": LONG_MS, **options})
 
 
-def fails(error):
-    def work(_):
+def fails(error: Exception) -> Callable:
+    def work(_: object) -> str | None:
         raise error
 
     return work
 
 
-def reply_lost(route):
-    def fault(handler):
+def reply_lost(route: str) -> dict:
+    def fault(handler: Handler) -> None:
         forward({"rawPath": handler.path, "body": handler.sent})
         handler.drop()
 
@@ -38,14 +40,14 @@ def reply_lost(route):
 
 
 class Context:
-    def __init__(self, left_ms):
+    def __init__(self, left_ms: int) -> None:
         self.ends_at = time.monotonic() + left_ms / 1000
 
-    def get_remaining_time_in_millis(self):
+    def get_remaining_time_in_millis(self) -> int:
         return int((self.ends_at - time.monotonic()) * 1000)
 
 
-def test_a_first_call_takes_three_requests_and_a_duplicate_one():
+def test_a_first_call_takes_three_requests_and_a_duplicate_one() -> None:
     sent = []
     one = charge(sign=spy(lambda route, _: sent.append(route)))
     assert one.run(lambda _: {"id": 2**70, "to": "Zoë"}, input={"cents": 30}, **NEVER) == {"id": 2**70, "to": "Zoë"}
@@ -55,11 +57,11 @@ def test_a_first_call_takes_three_requests_and_a_duplicate_one():
         one.run(hang, input={"cents": 31}, **NEVER)
 
 
-def test_twenty_duplicates_get_one_result_and_only_one_of_them_polls():
+def test_twenty_duplicates_get_one_result_and_only_one_of_them_polls() -> None:
     polls, runs = [], []
     one = charge(sign=spy(lambda _, body: "seen" in body and polls.append(body["id"])))
 
-    def work(_):
+    def work(_: object) -> str | None:
         runs.append(1)
         until(lambda: max(map(polls.count, polls), default=0) >= 8)
         assert sum(polls.count(caller) > 3 for caller in set(polls)) == 1
@@ -70,8 +72,8 @@ def test_twenty_duplicates_get_one_result_and_only_one_of_them_polls():
     assert runs == [1]
 
 
-def test_an_error_blocks_the_key_unless_it_proves_that_nothing_has_happened():
-    def is_refused(error):
+def test_an_error_blocks_the_key_unless_it_proves_that_nothing_has_happened() -> None:
+    def is_refused(error: Exception) -> bool:
         return isinstance(error, ConnectionRefusedError)
 
     for error in (ConnectionRefusedError(), TimeoutError()):
@@ -83,20 +85,20 @@ def test_an_error_blocks_the_key_unless_it_proves_that_nothing_has_happened():
 
 
 @pytest.mark.parametrize("route", ["start", "finish"])
-def test_a_lost_reply_runs_the_work_once(route):
+def test_a_lost_reply_runs_the_work_once(route: str) -> None:
     runs = []
     assert charge(front(**reply_lost(route))).run(lambda _: runs.append(1) or "paid", **NEVER) == "paid"
     assert runs == [1]
 
 
-def test_a_call_that_gives_up_after_a_lost_reply_leaves_the_key_free():
+def test_a_call_that_gives_up_after_a_lost_reply_leaves_the_key_free() -> None:
     faults = reply_lost("start")["start"] + [throttled] * 1000
     with pytest.raises(LockUnavailable):
         charge(front(start=faults), timeout=1).run(hang, **NEVER)
     assert charge(timeout=20).run(lambda _: "paid", **NEVER) == "paid"
 
 
-def test_a_result_that_is_not_json_is_in_the_error_and_its_work_is_done():
+def test_a_result_that_is_not_json_is_in_the_error_and_its_work_is_done() -> None:
     value = {"secret": object()}
     with pytest.raises(ResultNotStored) as first:
         charge().run(lambda _: value, **NEVER)
@@ -105,18 +107,18 @@ def test_a_result_that_is_not_json_is_in_the_error_and_its_work_is_done():
         charge().run(hang, safe_to_repeat=True)
 
 
-def test_a_completion_commits_with_its_transaction_or_not_at_all():
+def test_a_completion_commits_with_its_transaction_or_not_at_all() -> None:
     dynamodb = boto3.client("dynamodb", region_name="eu-west-1")
     item = {"pk": {"S": own_key()}, "sk": {"S": "debit"}}
     debit = {"Put": {"TableName": "python", "Item": item, "ConditionExpression": "attribute_not_exists(pk)"}}
 
-    def work(lease):
+    def work(lease: OnceLease) -> str | None:
         try:
             lease.write(dynamodb, [debit, lease.complete("paid")])
         except dynamodb.exceptions.TransactionCanceledException:
             return "declined"
 
-    def unsent(lease):
+    def unsent(lease: OnceLease) -> str:
         lease.complete("paid")
         return "paid"
 
@@ -126,12 +128,12 @@ def test_a_completion_commits_with_its_transaction_or_not_at_all():
         charge(key=f"{own_key()} unsent").run(unsent, safe_to_repeat=True)
 
 
-def test_the_decorator_finds_the_context_and_fits_the_lease_and_the_wait_to_it():
+def test_the_decorator_finds_the_context_and_fits_the_lease_and_the_wait_to_it() -> None:
     bodies = []
     options = {"key": lambda event, _: event["id"], "sign": spy(lambda _, body: bodies.append(body)), **NEVER}
 
     @once(agent(), "charges", **options)
-    def handler(event, context, *, lease):
+    def handler(event: dict, context: Context, *, lease: OnceLease) -> bool:
         return lease.held()
 
     assert handler({"id": own_key()}, Context(60_000)) is True
@@ -143,7 +145,7 @@ def test_the_decorator_finds_the_context_and_fits_the_lease_and_the_wait_to_it()
         handler({"id": f"{own_key()} slow"}, Context(1_000))
 
 
-def test_a_function_without_its_context_says_why_it_waits(caplog):
+def test_a_function_without_its_context_says_why_it_waits(caplog: pytest.LogCaptureFixture) -> None:
     os.environ["AWS_LAMBDA_FUNCTION_NAME"] = "charger"
     began = threading.Event()
     background(lambda: charge().run(lambda _: (began.set(), hang()), **NEVER))
@@ -153,10 +155,10 @@ def test_a_function_without_its_context_says_why_it_waits(caplog):
         until(lambda: "Pass Lambda's `context`" in caplog.text)
 
 
-def test_many_coroutines_share_a_limited_number_of_requests():
+def test_many_coroutines_share_a_limited_number_of_requests() -> None:
     in_flight, most, guard = [0], [0], threading.Lock()
 
-    def counted(handler):
+    def counted(handler: Handler) -> None:
         with guard:
             in_flight[0] += 1
             most[0] = max(most[0], in_flight[0])
@@ -167,18 +169,20 @@ def test_many_coroutines_share_a_limited_number_of_requests():
 
     api = front(start=[counted] * 1000)
 
-    async def main():
-        calls = (charge(api, f"{own_key()} {n}").run_async(lambda _, n=n: asyncio.sleep(0, n), **NEVER) for n in range(60))
+    async def main() -> list:
+        calls = (
+            charge(api, f"{own_key()} {n}").run_async(lambda _, n=n: asyncio.sleep(0, n), **NEVER) for n in range(60)
+        )
         return await asyncio.gather(*calls)
 
     assert asyncio.run(main()) == list(range(60))
     assert 1 < most[0] <= 16
 
 
-def test_no_try_starts_just_after_a_result_was_throttled():
+def test_no_try_starts_just_after_a_result_was_throttled() -> None:
     events = []
 
-    def throttle(handler):
+    def throttle(handler: Handler) -> None:
         events.append("throttled")
         throttled(handler)
 
@@ -191,16 +195,16 @@ def test_no_try_starts_just_after_a_result_was_throttled():
     assert own_key() not in events[events.index("next has begun") :]
 
 
-def test_a_cancellation_frees_an_unstarted_key_and_keeps_a_finished_result():
-    async def cancelled_at(route, key):
+def test_a_cancellation_frees_an_unstarted_key_and_keeps_a_finished_result() -> None:
+    async def cancelled_at(route: str, key: str) -> None:
         reached, go_on = threading.Event(), threading.Event()
 
-        def delayed(handler):
+        def delayed(handler: Handler) -> None:
             reached.set()
             go_on.wait()
             handler.reply(*forward({"rawPath": handler.path, "body": handler.sent}))
 
-        def refused(handler):
+        def refused(handler: Handler) -> None:
             reached.set()
             throttled(handler)
 
@@ -219,6 +223,6 @@ def test_a_cancellation_frees_an_unstarted_key_and_keeps_a_finished_result():
 
 
 @pytest.mark.parametrize("options", [{"safe_to_repeat": None}, {"safe_to_repeat": ValueError}, {**NEVER, "context": 3}])
-def test_bad_options_are_refused_before_any_request(options):
+def test_bad_options_are_refused_before_any_request(options: dict) -> None:
     with pytest.raises(TypeError):
         charge("http://127.0.0.1:1").run(hang, **options)

@@ -27,7 +27,7 @@ const allow = (
   Effect: 'Allow',
   Action: actions.map((action) => `dynamodb:${action}`),
   Resource: tableArn(table),
-  ...(keys && { Condition: onItemsOf(keys, attributes) }),
+  ...(keys && { Condition: onItemsOf(keys, { attributes }) }),
 });
 
 function tableOf(key: string): string {

@@ -10,5 +10,5 @@ class Stamp:
         self.mono = time.monotonic()
         self.wall = time.time()
 
-    def elapsed_ms(self):
+    def elapsed_ms(self) -> float:
         return max(time.monotonic() - self.mono, time.time() - self.wall) * 1000

@@ -39,7 +39,7 @@ class _OnceRoutes:
     def post(self, what: str, body: dict[str, Any], timeout_s: float) -> Any:
         call = {"id": self._routes.candidate} | ({} if self.attempt is None else {"attempt": self.attempt})
         try:
-            return self._routes.post(what, {**call, **body}, timeout_s)
+            return self._routes._post(what, {**call, **body}, timeout_s, {})
         except (Problem, OSError) as error:
             if self.retries(error):
                 self.traffic.note_failure(what in ("start", "heartbeat") and isinstance(error, Problem))

@@ -103,7 +103,7 @@ class _OnceWait:
             if self._backoff.failures == 0:
                 self._failing_since = time.monotonic()
             self._backoff.failed(error)
-            # A start that is refused backs off further than the other requests, so that those of other processes go first.
+            # A refused start backs off further than other requests, so that those of other processes go first.
             longest_s = min(time.monotonic() - self._failing_since, MAX_BACKOFF_S) if isinstance(error, Problem) else 0
             await wait([], min(_pause_after(self._backoff) + random.SystemRandom().uniform(0, longest_s), left_s))
         else:
