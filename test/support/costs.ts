@@ -286,7 +286,7 @@ export function defaultCosts(
     monitoredPool: row(
       'the same with `TenureCluster`',
       counted.pool,
-      clusterFunctions(3).registrar + 8 * (SERIES * PRICES.metric + PRICES.alarm) + PRICES.dashboard,
+      clusterFunctions(3).registrar + 9 * (SERIES * PRICES.metric + PRICES.alarm) + PRICES.dashboard,
     ),
     cell: row('an idle cell with two gateways', counted.cell - counted.cellMonitoring, counted.cellMonitoring),
   };
