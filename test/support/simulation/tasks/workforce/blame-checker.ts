@@ -17,7 +17,7 @@ export class BlameChecker {
   readonly #claims = new Map<string, Claim[]>();
   /** Each open task's claims, and the losses that a scenario has written by hand before them. */
   readonly #history = new Map<string, { readonly before: number; readonly claims: Claim[] }>();
-  /** When each process was last dead, frozen, cut off by itself or no member. */
+  /** When each process was last dead, frozen, cut off by itself or no member, or closed a worker in an outage. */
   readonly #silentAt = new Map<WorkerProcess, number>();
 
   constructor(
@@ -29,9 +29,12 @@ export class BlameChecker {
   observe(): void {
     for (const node of this.sim.workers) {
       const { machine, link, membership } = node;
-      if (!machine.alive || machine.frozen || !link.hears || membership?.signal.aborted)
-        this.#silentAt.set(node, this.sim.world.now);
+      if (!machine.alive || machine.frozen || !link.hears || membership?.signal.aborted) this.noteSilent(node);
     }
+  }
+
+  noteSilent(node: WorkerProcess): void {
+    this.#silentAt.set(node, this.sim.world.now);
   }
 
   /** @param neighbours the tasks that are running in the same process, and have not been told to stop */

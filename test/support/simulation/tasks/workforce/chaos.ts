@@ -63,11 +63,11 @@ function incident(sim: WorkforceSimulation, random: SeededRandom, node: WorkerPr
       break;
     case 'close':
       if (node.worker === undefined) break;
-      void node.worker.close();
+      void node.worker.close().then(() => sim.noteClosed(node));
       if (random.withProbability(0.5)) sim.startWorker(node);
       break;
     case 'close soon':
-      void node.worker?.close({ graceMs: random.between(0, 2_000) | 0 });
+      void node.worker?.close({ graceMs: random.between(0, 2_000) | 0 }).then(() => sim.noteClosed(node));
       if (node.worker !== undefined) sim.startWorker(node, optionsOf(random));
       break;
     case 'pause':
