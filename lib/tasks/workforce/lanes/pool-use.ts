@@ -15,7 +15,7 @@ export function useOfPlan({ use, claimants, lanes }: LanePlan): PoolUse | undefi
 }
 
 /**
- * The use that the next plan stores. If a plan has none, it is that of most lanes' owners, or else of the first worker.
+ * The use for which the next plan assigns lanes. If a plan has none, it is that of most lanes' owners, or else of the first worker.
  * Only ready owners count, because the acknowledgement of a dead one may be from a release that did not mark tasks.
  * @param ready the workers that may be given lanes
  */
@@ -30,6 +30,13 @@ export function nextUse(
   if (owners.length === 0) return uses.values().next().value;
   return 2 * owners.filter((use) => use === 'shards').length >= owners.length ? 'shards' : 'tasks';
 }
+
+/**
+ * The use that may be stored for good. An early release's worker of tasks looks like an owner of shards, and looks alive for
+ * a lease after its death. So shards are stored only once a current owner of shards has appeared.
+ */
+export const provenUse = (use: PoolUse | undefined, acks: ReadonlyMap<string, WorkerAck>): PoolUse | undefined =>
+  use === 'tasks' || acks.values().some(({ failingLanes }) => failingLanes !== undefined) ? use : undefined;
 
 const CALLS = { tasks: 'work()', shards: 'own()' } as const;
 
