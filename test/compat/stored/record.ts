@@ -21,6 +21,7 @@ import { recordPausedTable } from './paused-table.js';
 import { COMMAND_LINES, readCronJob, readData, readDismissed, readJobs, readPause, runCommands } from './read.js';
 import { recordDelta } from './record-delta.js';
 import { recordRescue } from './record-rescue.js';
+import { recordShardsTable } from './shards-table.js';
 import { dumpTable, findCellItem } from './tables.js';
 import { writeCell } from './write-cell.js';
 
@@ -59,6 +60,7 @@ export async function recordStoredData(build: Build, release: string): Promise<v
   writeSnapshot(release, 'once-table', await recordOnceTable(build, release));
   writeSnapshot(release, 'parked-table', await recordParkedTable(build, release));
   writeSnapshot(release, 'paused-table', await recordPausedTable(build, release));
+  writeSnapshot(release, 'shards-table', await recordShardsTable(build, release));
 }
 
 async function snapshotOf({ client, tables }: Deployment, cell: string): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * The contract of the task and plan stores, on both engines and on the simulated table: each write takes effect once,
+ * The contract of the task, plan and checkpoint stores, on both engines and on the simulated table: each write takes effect once,
  * and no delayed write undoes it.
  */
 import { randomBytes } from 'node:crypto';
@@ -7,7 +7,10 @@ import { UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { Sender } from '../../../../lib/dynamo/send.js';
 import { cancellationCodes } from '../../../../lib/dynamo/transaction.js';
+import { DynamoLeaseStore } from '../../../../lib/lease/dynamodb.js';
+import { electionKeys } from '../../../../lib/lease/key.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
+import { CheckpointStore } from '../../../../lib/tasks/workforce/lanes/checkpoint-store.js';
 import { PlanStore, poolsOf } from '../../../../lib/tasks/workforce/lanes/dynamodb.js';
 import { Due, type Priority } from '../../../../lib/tasks/workforce/tasks/due.js';
 import { TaskStore, taskKey } from '../../../../lib/tasks/workforce/tasks/dynamodb.js';
@@ -391,6 +394,50 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     await plans.replace(made, { term: 4, lanes: [], expiring: false }); // stale revision
     await plans.replace(next, { term: 2, lanes: [], expiring: false }); // stale term
     expect(await plans.read()).toEqual(next);
+  });
+
+  test("an operator's mark needs a plan, keeps its revision, and outlasts a rise of the tokens", async () => {
+    const plans = plansOf();
+    await plans.noteChangedCheckpoint('too early');
+    expect(await plans.read()).toBeUndefined();
+    const made = await plans.create({ leaseMs: 10_000, lanes: 1, table: 'tasks' });
+    await plans.noteChangedCheckpoint('mark');
+    await plans.replace(made, { ...made, use: 'shards' }, 101);
+    await plans.replace(made, { ...made, use: 'tasks' }, 201); // stale revision
+    expect(await plans.read()).toEqual({ ...made, rev: 101, use: 'shards', checkpointsMark: 'mark' });
+  });
+
+  test('an acknowledgement lists the failing and the hung lanes', async () => {
+    const ack = { ackedRevision: 0, busyLanes: [], failingLanes: [1, 12], hungLanes: [] };
+    await plansOf().acknowledge('w.1', ack, 1);
+    expect([...(await plansOf().readWithAcks()).acks]).toEqual([['w.1', ack]]);
+  });
+
+  test("an operator's change of a checkpoint applies once, shuts out the owner, and keeps the token", async () => {
+    const { client, tableName } = given();
+    const lane = electionKeys(`lane.shop.${pool}.0`);
+    const checkpoints = new CheckpointStore(client, tableName);
+    const fence = new DynamoLeaseStore(client, tableName, lane);
+    const replace = (seen: object | undefined, json: string | undefined, id: string, isExpected = false) =>
+      checkpoints.replace(lane, { seen, isExpected, json, id });
+    const save = (seen: string, json: string) =>
+      fence.saveCheckpoint({ term: 2, attempt: 'owner', seen, mark: `saved ${json}`, change: { json } });
+
+    expect(await replace({}, '0', 'deleted')).toEqual({ applied: false, found: undefined });
+    expect(await replace(undefined, '1', 'first')).toEqual({ applied: true, found: undefined });
+    const first = { checkpoint: '1', changedBy: 'first' };
+    expect(await replace(undefined, '9', 'rival')).toEqual({ applied: false, found: first });
+    const raised = await fence.raise({ term: 2, attempt: 'owner', mark: 'raised' });
+    expect(raised).toMatchObject({ applied: true, record: { checkpoint: '1' } });
+    await save('raised', '2');
+    const saved = { checkpoint: '2', changedBy: 'first' };
+    expect(await replace(first, '3', 'expecting', true)).toEqual({ applied: false, found: saved });
+    expect(await replace(first, '3', 'second')).toEqual({ applied: true, found: saved });
+    const second = { checkpoint: '3', changedBy: 'second' };
+    expect(await replace(first, '3', 'second')).toEqual({ applied: false, found: second });
+    expect(await save('saved 2', '4')).toMatchObject({ applied: false, record: { term: 2, checkpoint: '3' } });
+    expect(await replace(second, undefined, 'reset', true)).toEqual({ applied: true, found: second });
+    expect(await checkpoints.read(lane)).toEqual({ changedBy: 'reset' });
   });
 
   test('the pools of a cluster are found, with their tables', async () => {

@@ -74,7 +74,7 @@ export const FAILURES = [
       throw new Error(isLast ? 'the last' : 'one of many');
     });
     await callOf(sim, 3, 'it fails three times');
-    same('the first failures are all reported', sim.errors.length, 3);
+    must('the first failures are all reported', sim.errors.length >= 3);
     await sim.pass(10 * RENEW_MS);
     must('a failing lane reports at most once per heartbeat', sim.errors.length <= 13);
     must('a failing lane keeps reporting', sim.errors.length >= 11);

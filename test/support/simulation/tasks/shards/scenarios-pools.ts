@@ -41,7 +41,7 @@ export const POOLS = [
     same('the other use is reported once', codesOf(sim), ['BadOption']);
     same('it gets no lane', [await ownersOf(sim), sim.calls.length], ['aaaa', 0]);
     const failure = await failureOf(sim, () => sim.addOperator().pool.lane(0).setCheckpoint(1));
-    same('a pool of tasks has no checkpoints', failure?.code, 'BadOption');
+    must('a pool of tasks has no checkpoints', failure?.message.includes('runs tasks'));
   }),
 
   scenario('a worker of tasks that does not know the rule waits in a pool of shards', async () => {
