@@ -159,7 +159,7 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
     number: 2504,
     name: 'starts do not give way to running tries',
     breaks: 'load leaves no outcome unknown',
-    patches: [at('lib/recipes/once/pacing.ts')('this.#running === 0', 'true')],
+    patches: [at('lib/recipes/once/pacing.ts')('return this.#running === 0', 'return true')],
     by: load('keys at once'),
   },
   {
