@@ -14,7 +14,7 @@ export const READ_UNITS_PER_PAGE = 128;
 export const REST_MS_PER_PAGE = 10_000;
 const PAGES_PER_STEP = 4;
 const MAX_PAGES = 100;
-const MAX_ROWS = 200;
+export const MAX_ROWS = 200;
 const MAX_DONE = 20;
 const MAX_MALFORMED = 5;
 

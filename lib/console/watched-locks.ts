@@ -5,6 +5,7 @@ import { isLockName } from '../names/locks.js';
 import { checkLockKey, type LockId } from '../recipes/lock-keys.js';
 import { parseTypedResult } from '../recipes/once/json.js';
 import { Once } from '../recipes/once/once.js';
+import type { OnceKey } from '../recipes/once/unknown-keys.js';
 import {
   effectOf,
   isRevocable,
@@ -16,6 +17,7 @@ import {
 } from '../recipes/operator/leases.js';
 import { heldLeaseOf } from '../recipes/operator/table-scan.js';
 import { ImpossibleAction, type LockAction } from './console-source.js';
+import { readIndexedKeys, withIndexedKeys } from './indexed-keys.js';
 import { LockScan, REST_MS_PER_PAGE } from './lock-scan.js';
 import type { LockList, LockRows, LocksQuery, LocksView } from './locks-view.js';
 import { type Reading, Sample } from './sample.js';
@@ -27,6 +29,8 @@ const ABANDONED_MS = 60_000;
 /** A lock without a key takes a request for each possible permit. */
 const LOOKUP_MS = { withKey: 1_500, withoutKey: 10_000 };
 const MAX_LOOKUPS = 20;
+/** Most tables have no index of `Once`, so a query that has failed is seldom repeated. */
+const INDEX_MS = { afterSuccess: 10_000, afterFailure: 300_000 };
 
 export class WatchedLocks {
   /** The scan in progress, or else the last one. */
@@ -35,6 +39,7 @@ export class WatchedLocks {
   #ended: LockScan | undefined;
   #dueAt = 0;
   readonly #steps: Sample<LockScan> | undefined;
+  readonly #indexed: Sample<OnceKey[]>;
   readonly #lookups = new Map<string, Sample<LockRows>>();
 
   constructor(
@@ -45,12 +50,16 @@ export class WatchedLocks {
     const describe = (error: unknown) => tableTrouble(error, table.tableName, 'dynamodb:Scan on it');
     const freshMs = ({ value }: Reading<LockScan>) => (value === undefined ? REST_MS_PER_PAGE : this.#restMs);
     this.#steps = mayScan ? new Sample({ load: () => this.#step(), freshMs, describe }, clock) : undefined;
+    const indexFreshMs = ({ value }: Reading<OnceKey[]>) => INDEX_MS[value ? 'afterSuccess' : 'afterFailure'];
+    this.#indexed = new Sample({ load: () => readIndexedKeys(table), freshMs: indexFreshMs, describe }, clock);
   }
 
   async list(): Promise<Reading<LockList> | undefined> {
     if (this.#steps === undefined) return undefined;
-    const { trouble } = await this.#steps.read();
-    return trouble === undefined ? { value: (this.#ended ?? this.#scan)?.list } : { trouble };
+    const [{ trouble }, { value: indexed = [] }] = await Promise.all([this.#steps.read(), this.#indexed.read()]);
+    if (trouble !== undefined) return { trouble };
+    const list = (this.#ended ?? this.#scan)?.list;
+    return { value: list && withIndexedKeys(list, indexed) };
   }
 
   /** @throws TenureError `BadOption` for an invalid name or key */
@@ -69,6 +78,7 @@ export class WatchedLocks {
     } finally {
       this.#lookups.delete(idOf(lock));
       await this.#lookup(lock).read();
+      this.#indexed.expire();
     }
   }
 

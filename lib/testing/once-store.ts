@@ -18,11 +18,11 @@ export class MemoryOnce {
     const after = (change: () => void): Promise<OnceRecord | undefined> =>
       write(() => {
         change();
-        return this.#record();
+        return this.record;
       });
     return {
       leases,
-      read: () => read(() => this.#record()),
+      read: () => read(() => this.record),
       start: (start, input) => after(() => this.#start(start, input)),
       end: (end) => after(() => this.#end(end)),
       replace: (start, outcome) => after(() => this.#start(start, undefined) && this.#end({ ...start, outcome })),
@@ -33,7 +33,7 @@ export class MemoryOnce {
     };
   }
 
-  #record(): OnceRecord | undefined {
+  get record(): OnceRecord | undefined {
     return this.table.record && { ...this.#own, lease: this.table.record };
   }
 

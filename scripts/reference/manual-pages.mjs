@@ -525,6 +525,7 @@ To learn how to use them, read [Deploying an election](../elections/deploy.md). 
 | [\`ServerlessElection\`](#serverlesselection) | an election, with its table, Lambda candidates, events and alarms |
 | [\`ScheduledJob\`](#scheduledjob) | a job that runs on a schedule, with its alarms |
 | [\`JobAlarms\`](#jobalarms) | the alarms of a job that your own hosts run |
+| [\`OnceAlarms\`](#oncealarms) | the alarm for the unknown outcomes of a \`Once\` |
 | [\`LeaseTable\`](#leasetable) | only the table, which elections, jobs and locks can share |
 | [\`LeaseApi\`](#leaseapi) | the HTTP API, for candidates and lock holders in other languages |
 | [\`TenureCluster\`](#tenurecluster) | a cluster, for membership and pools of workers |
@@ -595,6 +596,14 @@ ${optionsOf('JobMonitoringOptions')}
 
 ${optionsOf('JobAlarmsProps')}
 
+## OnceAlarms
+
+\`name\` and \`table\` are required. ${alsoShared}
+
+${optionsOf('OnceAlarmsProps')}
+
+${methods(methodsOf(get('OnceAlarms')))}
+
 ## LeaseTable
 
 ${textOf(get('LeaseTable'))}
@@ -615,7 +624,7 @@ ${methods(methodsOf(get('LeaseTable')))}
 
 This construct serves [the HTTP API](http.md). ${alsoShared}
 
-${optionsOf('LeaseApiProps', { elections: { value: '**required** without `locks`' } })}
+${optionsOf('LeaseApiProps', { elections: { value: '**required** without `locks` or `once`' } })}
 
 ### Methods of an API
 

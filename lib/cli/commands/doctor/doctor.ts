@@ -1,9 +1,10 @@
 /** `tenure doctor`: checks a real table with the caller's own credentials. */
 
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { withTarget } from '../../../base/advised-command.js';
 import { isLoopback } from '../../../base/loopback.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
+import { ONCE_INDEX } from '../../../names/tables.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT } from '../../failure.js';
@@ -15,6 +16,7 @@ import { type SubjectFlags, subjectOf } from './subject.js';
 
 interface DoctorOptions extends SubjectFlags {
   readonly failover?: boolean;
+  readonly onceIndex?: boolean;
 }
 
 export function registerDoctor(program: Command, toAction: ToAction): void {
@@ -40,6 +42,9 @@ export function registerDoctor(program: Command, toAction: ToAction): void {
     )
     .option('--tasks-table <name>', 'the tasks table of a new pool (default: TENURE_WORK_TABLE or tenure-work)')
     .option('--lease <duration>', 'the lease that you use (default: 10s; 30s for a cluster or a pool; 3s for a cell)')
+    .addOption(
+      new Option('--once-index', 'also check the index that OnceAlarms and `once ls --indexed` read').conflicts('cell'),
+    )
     .option('--failover', 'also start two candidates, kill the leader, and time the takeover')
     .addHelpText(
       'after',
@@ -76,6 +81,7 @@ async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise
       connection,
       subject,
       failover: options.failover ?? false,
+      needsOnceIndex: options.onceIndex === true || subject.access.some(({ index }) => index === ONCE_INDEX.name),
       signal,
       onFinding,
     }),

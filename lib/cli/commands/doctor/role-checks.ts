@@ -17,7 +17,7 @@ import { type Item, toItem } from '../../../dynamo/item.js';
 import { type Command, sendCommand } from '../../../dynamo/send.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
 import type { Access } from '../../../names/access.js';
-import { TABLES, type TableKind } from '../../../names/tables.js';
+import { ONCE_INDEX, TABLE_KEY, TABLES, type TableKind } from '../../../names/tables.js';
 import {
   type Check,
   countOf,
@@ -48,6 +48,12 @@ const expiryUpdate = ({ expiry, attribute }: Target) => ({
   ExpressionAttributeValues: { ':expiry': Object.values(expiry)[0]! },
 });
 
+function keyNamesOf(indexName: string | undefined): Record<string, string> {
+  const { partitionKey, sortKey } =
+    [TABLES.tasks.index, ONCE_INDEX].find(({ name }) => name === indexName) ?? TABLE_KEY;
+  return { '#pk': partitionKey, '#sk': sortKey };
+}
+
 /** A request for each action of `lib/names/access.ts`. */
 const REQUESTS: Readonly<Record<string, (target: Target) => Command<unknown>>> = {
   GetItem: ({ TableName, Key }) => new GetItemCommand({ TableName, Key }),
@@ -57,10 +63,7 @@ const REQUESTS: Readonly<Record<string, (target: Target) => Command<unknown>>> =
       TableName,
       IndexName,
       KeyConditionExpression: '#pk = :pk AND #sk = :sk',
-      ExpressionAttributeNames:
-        IndexName === undefined
-          ? { '#pk': 'pk', '#sk': 'sk' }
-          : { '#pk': TABLES.tasks.index.partitionKey, '#sk': TABLES.tasks.index.sortKey },
+      ExpressionAttributeNames: keyNamesOf(IndexName),
       ExpressionAttributeValues: { ':pk': Key.pk!, ':sk': Key.sk! },
     }),
   UpdateItem: (target) =>

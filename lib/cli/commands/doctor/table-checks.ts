@@ -11,8 +11,9 @@ import {
   ttlAttributeOf,
   wrongKeyOf,
 } from '../../../dynamo/table.js';
+import { indexFaultOf, indexOf, unreadyStatusOf } from '../../../dynamo/table-index.js';
 import { WRITE_BUDGET_RANGE } from '../../../names/limits.js';
-import { TABLES, type TableKind } from '../../../names/tables.js';
+import { type IndexDefinition, ONCE_INDEX, TABLES, type TableKind } from '../../../names/tables.js';
 import { type Check, failed, passed, type Result, warning } from './findings.js';
 
 export interface ExaminedTable {
@@ -20,6 +21,7 @@ export interface ExaminedTable {
   readonly name: string;
   /** Whether it is examined for locks, which need a TTL and no stream. */
   readonly isForLocks: boolean;
+  readonly needsOnceIndex: boolean;
   /** Rejects if the role may not describe it. */
   describe(): Promise<TableDescription>;
 }
@@ -32,7 +34,8 @@ export function tableChecks(client: Sender, table: ExaminedTable): Check[] {
     keys: described(keys),
     replicas: described(replicas),
     ttl: () => ttl(client, table),
-    ...(kind === 'tasks' && { index: described(index) }),
+    ...(kind === 'tasks' && { index: described(tasksIndex) }),
+    ...(kind === 'elections' && table.needsOnceIndex && { 'once-index': described(onceIndex) }),
     ...(kind === 'elections' && !isForLocks && { stream: described(stream) }),
     backups: () => backups(client, name),
     'deletion-protection': described(deletionProtection),
@@ -76,22 +79,34 @@ async function ttl(client: Sender, table: ExaminedTable): Promise<Result> {
     return failed(`the TTL is on ${show(found)}`, `It could delete live items. Move it to ${expected}.`);
   if (table.kind === 'cells') return passed('there is no TTL, and a cell needs none');
   const items = table.kind === 'tasks' ? 'Finished tasks' : 'Unused locks and barriers';
-  return warning('the TTL is off', `${items} will stay. Enable it on ${expected}.`);
+  const ofOnce = table.isForLocks ? ', and `retentionMs` of a Once has no effect' : '';
+  return warning('the TTL is off', `${items} will stay${ofOnce}. Enable it on ${expected}.`);
 }
 
-function index({ GlobalSecondaryIndexes = [], AttributeDefinitions = [] }: TableDescription): Result {
-  const { name, partitionKey, sortKey } = TABLES.tasks.index;
-  const remedy = `Workers find no tasks without it. It needs the string keys ${partitionKey} and ${sortKey}.`;
-  const found = GlobalSecondaryIndexes.find(({ IndexName }) => IndexName === name);
-  if (found === undefined) return failed(`there is no global index ${name}`, remedy);
-  const strings = AttributeDefinitions.filter((one) => one.AttributeType === 'S').map((one) => one.AttributeName);
-  const has = (attribute: string, type: string) =>
-    strings.includes(attribute) &&
-    found.KeySchema?.some((key) => key.AttributeName === attribute && key.KeyType === type);
-  if (!has(partitionKey, 'HASH') || !has(sortKey, 'RANGE')) return failed(`the index ${name} has other keys`, remedy);
-  const { IndexStatus = 'ACTIVE' } = found;
-  if (IndexStatus === 'ACTIVE' || IndexStatus === 'UPDATING') return passed(`the index ${name} is ready`);
-  return failed(`the index ${name} is ${IndexStatus}`, 'Workers find no tasks until it is active.');
+function tasksIndex(table: TableDescription): Result {
+  const { partitionKey, sortKey } = TABLES.tasks.index;
+  const remedy = `It needs the string keys ${partitionKey} and ${sortKey}.`;
+  return index(table, TABLES.tasks.index, 'Workers find no tasks', remedy);
+}
+
+function onceIndex(table: TableDescription): Result {
+  const remedy = `Add it with \`onceIndex\` or ${advised('table create --once-index')}, after deleting any other of that name.`;
+  const result = index(table, ONCE_INDEX, 'Unknown outcomes cannot be listed', remedy);
+  if (result.status !== 'passed' || indexOf(table, ONCE_INDEX.name)!.Projection?.ProjectionType !== 'ALL')
+    return result;
+  return warning(
+    `the index ${ONCE_INDEX.name} has all attributes`,
+    `Each result is stored and billed twice. Project only ${ONCE_INDEX.attributes.join(', ')}.`,
+  );
+}
+
+function index(table: TableDescription, definition: IndexDefinition, harm: string, remedy: string): Result {
+  const { name } = definition;
+  const fault = indexFaultOf(table, definition);
+  if (fault !== undefined) return failed(fault, `${harm} without it. ${remedy}`);
+  const status = unreadyStatusOf(table, name);
+  if (status === undefined) return passed(`the index ${name} is ready`);
+  return failed(`the index ${name} is ${status}`, `${harm} until it is active.`);
 }
 
 function stream({ StreamSpecification }: TableDescription): Result {

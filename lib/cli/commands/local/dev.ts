@@ -2,7 +2,7 @@
 import { type Command, Option } from 'commander';
 import { show } from '../../../base/errors.js';
 import { anySet } from '../../../base/latch.js';
-import { createTable, ensureTable } from '../../../dynamo/table.js';
+import { ensureLeaseTable, ensureTable } from '../../../dynamo/table.js';
 import type { StartableName } from '../../../local/engine/engine.js';
 import { ENVIRONMENT } from '../../../names/environment.js';
 import type { TableKind } from '../../../names/tables.js';
@@ -13,6 +13,7 @@ import { parsePort } from '../../option-values.js';
 import { terminationSignal } from '../../process/termination.js';
 import { defaultTable } from '../../tables.js';
 import { addWorkFlags, settingsFromFlags, type WorkFlags } from './functions/flags.js';
+import { onceIndexFlag } from './once-index-flag.js';
 
 const DEFAULT_PORT = 8000;
 /** The SDK would prefer a profile to the dummy keys, and would send a stale session token with them. */
@@ -24,6 +25,7 @@ interface DevFlags extends WorkFlags {
   readonly port: number;
   readonly file?: string;
   readonly engine?: StartableName;
+  readonly onceIndex?: boolean;
   readonly env?: boolean;
 }
 
@@ -49,6 +51,7 @@ export function registerDev(program: Command, toAction: ToAction): void {
         'the engine (default: the one that wrote --file, else dynoxide if installed)',
       ).choices(['dynoxide', 'dynamodb-local']),
     )
+    .addOption(onceIndexFlag(['env']))
     .addOption(
       new Option('--env', 'only print the environment, and start nothing').conflicts(['file', 'engine', 'work']),
     );
@@ -91,7 +94,8 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
   const terminated = terminationSignal();
   try {
     const { client, endpoint, title, pid } = database;
-    await createTable({ client, tableName: tables.elections });
+    const warning = await ensureLeaseTable(client, tables.elections, true, options.onceIndex ? 'add' : undefined);
+    if (warning !== undefined) call.warn(warning);
     await createWorkTable({ client, tableName: tables.tasks });
     await ensureTable(client, tables.cells, TABLES.cells);
 

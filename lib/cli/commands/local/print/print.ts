@@ -1,10 +1,11 @@
 /** `tenure table print`: a production table and its policies, for deployments without the CDK. It sends no request. */
 import { type Command, Option } from 'commander';
 import { plainTableName } from '../../../../dynamo/table-name.js';
-import { TABLES } from '../../../../names/tables.js';
+import { ONCE_INDEX, TABLES } from '../../../../names/tables.js';
 import type { ToAction } from '../../../command.js';
 import { EXIT, usage } from '../../../failure.js';
 import { checkTableName, defaultTable } from '../../../tables.js';
+import { onceIndexFlag } from '../once-index-flag.js';
 import { cloudFormationOf, yamlLines } from './cloudformation.js';
 import { DEFAULT_GRANTS, policyOf, ROLES_TEXT, type Template } from './template.js';
 import { terraformLines } from './terraform.js';
@@ -13,6 +14,7 @@ interface PrintOptions {
   readonly format: 'cloudformation' | 'terraform';
   readonly grant?: readonly string[];
   readonly stream: boolean;
+  readonly onceIndex?: boolean;
   readonly tasks?: boolean;
   readonly cells?: boolean;
   readonly electionsTable?: string;
@@ -38,6 +40,7 @@ export function registerPrint(table: Command, toAction: ToAction): void {
       (grant: string, earlier: readonly string[] = []) => [...earlier, grant],
     )
     .option('--no-stream', 'leave out the stream, as for a table that holds only locks')
+    .addOption(onceIndexFlag(['tasks', 'cells']))
     .option('--tasks', 'print the tasks table instead')
     .option('--cells', 'print the cells table instead')
     .option(
@@ -55,11 +58,15 @@ Examples:
     )
     .action(
       toAction<PrintOptions>(async ({ options, connection: { tableKind: kind, tableName }, print, json }) => {
-        const { format, stream, tasks, cells, grant = DEFAULT_GRANTS[kind] } = options;
+        const { format, stream, onceIndex, tasks, cells, grant = DEFAULT_GRANTS[kind] } = options;
         if (tasks && cells) throw usage('--tasks and --cells cannot be combined: each prints its own table.');
         const template: Template = {
           kind,
-          definition: { ...TABLES[kind], ...(!stream && { stream: undefined }) },
+          definition: {
+            ...TABLES[kind],
+            ...(!stream && { stream: undefined }),
+            ...(onceIndex && { index: ONCE_INDEX }),
+          },
           tableName: plainTableName(tableName),
           electionsTable: tasks ? electionsTableOf(options, tableName) : tableName,
           policies: [...new Set(grant)].map((one) => policyOf(one, kind)),

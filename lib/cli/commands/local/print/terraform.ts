@@ -51,7 +51,8 @@ function tableResource(name: string, tableName: string, definition: TableDefinit
   if (index) {
     // Recent providers accept `hash_key` and `range_key` in an index with a deprecation warning.
     const { partitionKey: hash_key, sortKey: range_key, projection: projection_type } = index;
-    blocks.push(block('global_secondary_index', { name: index.name, hash_key, range_key, projection_type }));
+    const projection = { projection_type, ...(index.attributes && { non_key_attributes: index.attributes }) };
+    blocks.push(block('global_secondary_index', { name: index.name, hash_key, range_key, ...projection }));
   }
   if (ttlAttribute) blocks.push(block('ttl', { attribute_name: ttlAttribute, enabled: true }));
   blocks.push(block('point_in_time_recovery', { enabled: true }), block('lifecycle', { prevent_destroy: true }));
