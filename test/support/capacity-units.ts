@@ -12,6 +12,7 @@ interface Input {
   readonly Key?: Item;
   readonly Item?: Item;
   readonly ConsistentRead?: boolean;
+  readonly TransactItems?: readonly Record<string, Input>[];
   readonly RequestItems?: Record<string, { readonly ConsistentRead?: boolean }>;
 }
 interface Output {
@@ -23,6 +24,7 @@ interface Output {
 /** Each item is rounded up to whole blocks, and a missing one costs a block. */
 const blocks = (bytes: number, blockBytes: number) => Math.max(1, Math.ceil(bytes / blockBytes));
 const bytesOf = (item: Item | undefined) => (item === undefined ? 0 : itemBytes(item));
+const idOf = ({ pk, sk }: Item) => `${pk!.S} ${sk!.S}`;
 const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
 export const isRead = (commandName: string): boolean => /Get|Query|Scan/.test(commandName);
@@ -61,7 +63,7 @@ export type Change = readonly [was: Item | undefined, is: Item | undefined];
 export const changeUnits = (change: Change, isTransaction: boolean): number =>
   (isTransaction ? 2 : 1) * writeUnits(...change);
 
-/** The units of a write in an index that holds only keys, as all of Tenure's do. Moving an entry is a delete and a put. */
+/** The units of a write in an index, for its keys only. Moving an entry is a delete and a put. */
 export function indexUnits(change: Change, { partitionKey, sortKey }: KeyNames): number {
   const [before, after] = change.map((item) => {
     const key = [item?.[partitionKey], item?.[sortKey]];
@@ -96,15 +98,20 @@ export function meter(table: MemoryTable, onWrite: (units: number, sk: string | 
       return output;
     }
     const isTransaction = name.startsWith('Transact');
-    const Key = input.Key ?? input.Item;
-    const stored = () => Key && table.items.get(`${Key.pk!.S} ${Key.sk!.S}`);
-    const before = stored();
+    const parts = input.TransactItems?.flatMap((one) => Object.values(one)) ?? [input];
+    const keys = parts.map((part) => part.Key ?? part.Item);
+    const stored = (key: Item | undefined) => key && table.items.get(idOf(key));
+    const before = keys.map(stored);
     changes = [];
     try {
       return serve(command);
     } finally {
-      // The table reports neither puts and deletes, nor refused writes.
-      if (changes.length === 0) bill(changeUnits([before, stored()], isTransaction), Key);
+      // The table reports no puts, deletes, condition checks or refused writes, and no part of a cancelled transaction.
+      const reported = new Set(changes.map(([was, is]) => idOf((is ?? was)!)));
+      for (const [n, key] of keys.entries()) {
+        const isReported = key === undefined ? changes.length > 0 : reported.has(idOf(key));
+        if (!isReported) bill(changeUnits([before[n], stored(key)], isTransaction), key);
+      }
       for (const change of changes)
         bill(changeUnits(change, isTransaction) + indexUnits(change, TABLES.tasks.index), change[1] ?? change[0]);
     }

@@ -1,5 +1,5 @@
 /** The cost model behind the pages on costs. Amounts are dollars per month, unless stated otherwise. */
-import { readUnitsOfBytes } from './capacity-units.js';
+import { readUnitsOfBytes, type Units, writeUnitsOfBytes } from './capacity-units.js';
 
 /** On-demand list prices in us-east-1 in 2026, without the free tier. */
 export const PRICES = {
@@ -7,6 +7,8 @@ export const PRICES = {
   lambdaRequest: 0.2 / 1e6,
   write: 0.625 / 1e6, // one item of up to 1 KB
   read: 0.125 / 1e6, // strongly consistent, up to 4 KB
+  storageGb: 0.25, // per month
+  backupGb: 0.2, // point-in-time recovery, per month
   sqsRequest: 0.4 / 1e6,
   event: 1 / 1e6, // put on a custom bus
   tick: 1 / 1e6, // sent by EventBridge Scheduler
@@ -229,8 +231,56 @@ const withTotals = ({ items, timers }: ReturnType<typeof alwaysMode>) => ({
   '**total**': sum(items) + timers,
 });
 
+/** The size of a key's item without its result, with a short name, key and id. */
+const ONCE_ITEM_BYTES = 350;
+/** DynamoDB bills this much storage for each item, beside its attributes. */
+const STORAGE_OVERHEAD_BYTES = 100;
+const RESULT_BYTES = { 'up to 600 bytes': 600, '10 KB': 10_000, '100 KB': 100_000 };
+
+/** The units of a `Once` whose result has this size. Its first read finds no item, and its start has no result. */
+export function onceUnits(resultBytes: number): Record<'run' | 'withComplete' | 'duplicate', Units> {
+  const writes = writeUnitsOfBytes(ONCE_ITEM_BYTES + resultBytes);
+  const reads = readUnitsOfBytes(ONCE_ITEM_BYTES + resultBytes, true);
+  return {
+    run: { writes: 1 + writes, reads: 1 },
+    withComplete: { writes: 1 + 2 * writes, reads: 1 + reads },
+    duplicate: { writes: 0, reads },
+  };
+}
+
+function onceTable(): string {
+  const rows = Object.entries(RESULT_BYTES).map(([label, resultBytes]) => {
+    const bytes = ONCE_ITEM_BYTES + resultBytes;
+    const gb = (1e6 * (bytes + STORAGE_OVERHEAD_BYTES)) / 2 ** 30;
+    const calls = Object.values(onceUnits(resultBytes)).map((units) => Math.round(1e8 * priceOf(units)) / 100);
+    const scan = readUnitsOfBytes(1e6 * bytes, false) * PRICES.read;
+    return [label, ...calls, gb * PRICES.storageGb, gb * PRICES.backupGb, scan] as const;
+  });
+  const head = [
+    'result',
+    'runs',
+    'runs with `complete()`',
+    'duplicates',
+    'storage a month',
+    'backups a month',
+    'one scan',
+  ];
+  return table(head, rows);
+}
+
+export const ONCE_PRICES = {
+  /** A check makes one query, and logs 0.4 KB of Lambda's own lines and 0.3 KB of its metric. */
+  alarm:
+    PRICES.metric +
+    PRICES.alarm +
+    MINUTES * (PRICES.tick + invocation(ASSUMED.tickS, 128) + PRICES.read / 2 + (0.7 / 1e6) * PRICES.logGb),
+  /** For a million keys: a start adds an entry, and a result moves it, which is a delete and a put. */
+  index: 3e6 * PRICES.write,
+};
+
 /** The generated tables, by their markers. */
 export const TABLES = {
+  'once-costs': onceTable(),
   'mode-costs': table(
     ['item', '`always`', '`scheduled`, 2 s per run'],
     byMode(withTotals(alwaysMode()), withTotals(scheduledMode())),

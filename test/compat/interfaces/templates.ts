@@ -1,5 +1,5 @@
 /** The names in the folders of `tenure template`: addresses, logical ids, physical names, inputs and outputs. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from '@cdktf/hcl2json';
@@ -69,6 +69,10 @@ export async function namesOf(filesIn) {
   };
 }
 
+/** The kinds of template that a built release has. */
+const templateKindsOf = (root: string) =>
+  TEMPLATE_KINDS.filter((kind) => existsSync(join(root, `dist/templates/${kind}.terraform.json`)));
+
 export async function describeTemplates({ root }: Build) {
   const names = {};
   if (root === ROOT) {
@@ -77,7 +81,7 @@ export async function describeTemplates({ root }: Build) {
       names[one.kind] = await namesOf((format) => folderOf(one, format).files);
     rmSync(assembly, { recursive: true });
   } else {
-    for (const kind of TEMPLATE_KINDS)
+    for (const kind of templateKindsOf(root))
       names[kind] = await namesOf((format) => readJson(root, `dist/templates/${kind}.${format}.json`).files);
   }
   return names;

@@ -1,5 +1,5 @@
 /** An upgrade from the last release, and the recoveries of the manual. Each step starts from the state that the last one has left. */
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { TEMPLATE_KINDS } from '../../../lib/names/templates.js';
 import { buildLastRelease } from '../../compat/release-table.js';
@@ -26,8 +26,10 @@ export async function secondDay(project: Project): Promise<void> {
     await project.report.scenario(step.name, () => step(project));
 }
 
+/** Only those that the project uses, because the last release may lack a kind. */
 async function writeModules(project: Project, cli: string): Promise<void> {
-  for (const kind of TEMPLATE_KINDS)
+  const main = readFileSync(join(project.folder, 'main.tf'), 'utf8');
+  for (const kind of TEMPLATE_KINDS.filter((one) => main.includes(`modules/${one}"`)))
     await project.run('node "$1" template "$2" --format terraform --out "modules/$2"', cli, kind);
 }
 

@@ -20,6 +20,7 @@ import { promisify } from 'node:util';
 import { GetItemCommand, ListTablesCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect, onTestFinished } from 'vitest';
 import { packageRoot } from '../../../lib/base/package-root.js';
+import { describeTable } from '../../../lib/dynamo/table.js';
 import { engineClient } from '../../../lib/local/engine/client.js';
 import { findDynamoDbLocal } from '../../../lib/local/engine/dynamodb-local.js';
 import { lockPath } from '../../../lib/local/engine/path-lock.js';
@@ -227,4 +228,13 @@ describe('tenure dev', () => {
     expect(again).toBeDefined();
     again!();
   });
+});
+
+test.for([
+  [[], undefined],
+  [['--once-index'], ['once']],
+] as const)('with %j, the table has the indexes %j', async ([flags, expected], { cli }) => {
+  const dev = await ready(cli.start(['dev', '--port', '0', '--json', '--table', 'keys', ...flags]));
+  const table = await describeTable(dev.client, 'keys');
+  expect(table!.GlobalSecondaryIndexes?.map(({ IndexName }) => IndexName)).toEqual(expected);
 });

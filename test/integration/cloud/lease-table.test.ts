@@ -100,7 +100,7 @@ test('a customer managed key is used, and granted to each role that uses the tab
   expect(template.permissions()).toEqual({
     Person: [
       'kms:Decrypt, kms:DescribeKey on Key.Arn',
-      'dynamodb:GetItem on Leases/Table.Arn if {"ForAllValues:StringLike":{"dynamodb:LeadingKeys":["election#*"]}}',
+      'dynamodb:GetItem on Leases/Table.Arn if {"ForAllValues:StringLike":{"dynamodb:LeadingKeys":["election#*"]},"ForAllValues:StringNotLike":{"dynamodb:LeadingKeys":["election#lock#*"]}}',
     ],
   });
 });

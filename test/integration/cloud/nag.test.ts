@@ -8,7 +8,14 @@ import { Topic } from 'aws-cdk-lib/aws-sns';
 import { Queue } from 'aws-cdk-lib/aws-sqs';
 import { AwsSolutionsChecks, HIPAASecurityChecks, NIST80053R5Checks } from 'cdk-nag';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { JobAlarms, LeaseTable, ScheduledJob, ServerlessElection } from '../../../lib/cloud/index.js';
+import {
+  JobAlarms,
+  LeaseApi,
+  LeaseTable,
+  OnceAlarms,
+  ScheduledJob,
+  ServerlessElection,
+} from '../../../lib/cloud/index.js';
 import { makeApp, makeDemo, makeStack, Synthesised, withNag } from './template.js';
 
 // Only this file validates templates against CloudFormation's rules. Findings are errors, as in cdk.json.
@@ -54,6 +61,9 @@ function job(app: App) {
   const stack = makeStack({ app, id: 'Job' });
   const { table } = new ScheduledJob(stack, 'Report', JOB);
   new JobAlarms(stack, 'Charges', { job: 'charges', table });
+  const keys = new LeaseTable(stack, 'Keys', { stream: false, expireLocks: true, onceIndex: true });
+  new OnceAlarms(stack, 'Refunds', { name: 'refunds', table: keys });
+  new LeaseApi(stack, 'RefundsApi', { table: keys, once: 'refunds' });
   const vpc = Vpc.fromVpcAttributes(stack, 'Vpc', {
     vpcId: 'vpc-12345678',
     availabilityZones: ['eu-west-1a'],
@@ -117,6 +127,8 @@ test.each([
     const { table } = new ScheduledJob(stack, 'Report', { ...JOB, ...strict });
     const { monitoring, ...settings } = strict;
     new JobAlarms(stack, 'Charges', { job: 'charges', table, ...monitoring, ...settings });
+    const imported = LeaseTable.fromTable(stack, 'Keys', table.table);
+    new OnceAlarms(stack, 'Refunds', { name: 'refunds', table: imported, ...monitoring, ...settings });
     Validations.of(stack.node.root).addPlugins(new Pack(stack.node.root));
     return stack;
   };

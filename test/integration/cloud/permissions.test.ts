@@ -9,7 +9,8 @@ import { makeDemo, makeStack, Synthesised } from './template.js';
 
 const OWN = 'if {"ForAllValues:StringEquals":{"dynamodb:LeadingKeys":["election#demo"]}}';
 /** One watchdog serves all elections of the table. */
-const ALL = 'if {"ForAllValues:StringLike":{"dynamodb:LeadingKeys":["election#*"]}}';
+const ALL =
+  'if {"ForAllValues:StringLike":{"dynamodb:LeadingKeys":["election#*"]},"ForAllValues:StringNotLike":{"dynamodb:LeadingKeys":["election#lock#*"]}}';
 const LEASES = 'Election/Leases/Table.Arn';
 const DEAD = 'sqs:SendMessage on Election/Leases/Shared/DeadLetters.Arn';
 const logs = (part: string) => `logs:CreateLogStream, logs:PutLogEvents on Election/${part}/Logs.Arn`;

@@ -3,7 +3,7 @@ import { parse as parseHcl } from '@cdktf/hcl2json';
 import { type IGrantable, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse as parseYaml } from 'yaml';
-import { Cell, LeaseTable, TenureCluster } from '../../../lib/cloud/index.js';
+import { Cell, LeaseTable, OnceAlarms, TenureCluster } from '../../../lib/cloud/index.js';
 import { CELL_ROLES, CLUSTER_ROLES, ELECTION_ROLES, LOCK_ROLES, POOL_ROLES } from '../../../lib/names/access.js';
 import { tenure } from '../cli/in-process.js';
 import { makeStack, type Statement, Synthesised } from './template.js';
@@ -28,10 +28,20 @@ const GRANTS: [string, Kind, (parts: Parts, to: IGrantable) => unknown][] = [
   ['candidate', 'elections', ({ leases }, to) => leases.grantCandidate(to)],
   ['candidate=billing', 'elections', ({ leases }, to) => leases.grantCandidate(to, 'billing')],
   ['observer=billing', 'elections', ({ leases }, to) => leases.grantObserve(to, 'billing')],
+  ['observer', 'elections', ({ leases }, to) => leases.grantObserve(to)],
+  ['operator', 'elections', ({ leases }, to) => leases.grantRevoke(to)],
   ['operator=billing', 'elections', ({ leases }, to) => leases.grantRevoke(to, 'billing')],
   ['roster=billing', 'elections', ({ leases }, to) => leases.grantRoster(to, 'billing')],
   ['roster-reader=billing', 'elections', ({ leases }, to) => leases.grantReadRoster(to, 'billing')],
   ['lock=orders', 'elections', ({ leases }, to) => leases.grantLock(to, 'orders')],
+  [
+    'once-lister',
+    'elections',
+    ({ leases }, to) => {
+      const table = LeaseTable.fromTable(leases, 'Indexed', leases.table);
+      return new OnceAlarms(leases, 'Alarms', { name: 'orders', table }).grantList(to);
+    },
+  ],
   ['member=shop', 'elections', ({ cluster }, to) => cluster.grantMember(to)],
   ['cluster-observer=shop', 'elections', ({ cluster }, to) => cluster.grantObserve(to)],
   ['worker=shop/sums', 'tasks', ({ cluster }, to) => cluster.pools[0]!.grantWork(to)],
@@ -77,7 +87,7 @@ async function encoded(expression: string): Promise<{ Statement: Statement[] }> 
 /** Each way to write the ARN of a table. */
 const ARNS: Record<Kind, RegExp> = {
   elections:
-    /^(Leases\/Table\.Arn|ElectionsTable\.Arn|\$\{aws_dynamodb_table\.tenure_elections\.arn\}|arn:\$\{AWS::Partition\}:dynamodb:\$\{AWS::Region\}:\$\{AWS::AccountId\}:table\/leases|\$\{split\("\/", aws_dynamodb_table\.tenure_tasks\.arn\)\[0\]\}\/leases)/,
+    /^(Leases\/Table\.Arn|ElectionsTable\.Arn|\$\{ElectionsTable\.Arn\}|\$\{aws_dynamodb_table\.tenure_elections\.arn\}|arn:\$\{AWS::Partition\}:dynamodb:\$\{AWS::Region\}:\$\{AWS::AccountId\}:table\/leases|\$\{split\("\/", aws_dynamodb_table\.tenure_tasks\.arn\)\[0\]\}\/leases)/,
   tasks: /^(Shop\/Work\.Arn|TasksTable\.Arn|\$\{TasksTable\.Arn\}|\$\{aws_dynamodb_table\.tenure_tasks\.arn\})/,
   cells: /^(Cell\/Table\.Arn|CellsTable\.Arn|\$\{aws_dynamodb_table\.tenure_cells\.arn\})/,
 };

@@ -52,7 +52,7 @@ const IMPORTS: Record<string, string> = {
   'tenure/cloud.md':
     "import * as constructs from 'tenure/cloud';\nimport { Duration, Validations } from 'aws-cdk-lib/core';\n" +
     "import { Rule } from 'aws-cdk-lib/aws-events';\ndeclare const topic: import('aws-cdk-lib/aws-sns').ITopic;\n" +
-    'const { Cell, Heartbeater, JobAlarms, LeaseApi, LeaseTable, MinuteTick, Monitoring, LeadershipEvents, CrashRelease, ReElection, StandbyCounter, ScheduledJob, ServerlessElection, SharedParts, TenureCluster, TenureRules, Watchdog } = constructs;\n',
+    'const { Cell, Heartbeater, JobAlarms, LeaseApi, LeaseTable, MinuteTick, Monitoring, OnceAlarms, LeadershipEvents, CrashRelease, ReElection, StandbyCounter, ScheduledJob, ServerlessElection, SharedParts, TenureCluster, TenureRules, Watchdog } = constructs;\n',
   'tenure/cluster.md':
     "import { Cluster, type ClusterOptions, type Membership } from 'tenure/cluster';\n" +
     'declare const cluster: Cluster, me: Membership, saved: number | undefined;\n',

@@ -45,7 +45,7 @@ export class Account implements AsyncDisposable {
     Object.assign(account, { engine: engine.endpoint, client, endpoint: proxy.endpoint });
     account.afterwards(() => engine.stop());
     account.afterwards(() => proxy.stop());
-    await createTable({ client, tableName: TABLES.elections });
+    await createTable({ client, tableName: TABLES.elections, onceIndex: true });
     await createTable({ client, tableName: TABLES.cells, stream: false });
     await createWorkTable({ client, tableName: TABLES.tasks });
     await client.send(

@@ -229,6 +229,10 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     ({ client }) => createTable({ client, tableName: 'old', stream: false }),
     'table create --stream --table old',
   ),
+  'table create --once-index': after(
+    ({ client }) => createTable({ client, tableName: 'old' }),
+    'table create --once-index --table old',
+  ),
   async doctor({ endpoint }) {
     // Its exit code also depends on this machine's latency.
     const { out } = await tenure('doctor', '--election', 'billing', '--json', '--endpoint', endpoint);
@@ -280,6 +284,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
     await account.run('once status orders 17');
   },
   'once ls': after(blockKey, 'once ls orders --unknown'),
+  'once ls --indexed': after(blockKey, 'once ls orders --indexed'),
   'once resolve': async (account) =>
     account.run(`once resolve orders 17 --token ${await blockKey(account)} --result 1 --yes`),
   'once forget': async (account) => account.run(`once forget orders 17 --token ${await blockKey(account)} --yes`),

@@ -1,7 +1,7 @@
 /** Reads the manual's and the examples' tables of permissions as IAM policies. */
-import { onItemsOf } from '../../../lib/names/access.js';
+import { type ItemLimits, onItemsOf } from '../../../lib/names/access.js';
 import { type PolicyStatement, tableArn } from '../../support/dynamo-rules/policy.js';
-import { sectionOf, tableAt } from '../../support/markers.mjs';
+import { codeAt, sectionOf, tableAt } from '../../support/markers.mjs';
 
 /** The CLI's default names, and a table for the examples' own data. */
 export const TABLES = { elections: 'tenure', tasks: 'tenure-work', cells: 'tenure-cells', own: 'own-data' } as const;
@@ -22,15 +22,16 @@ const allow = (
   actions: readonly string[],
   table: string,
   keys?: readonly string[],
-  attributes?: readonly string[],
+  limits?: ItemLimits,
 ): PolicyStatement => ({
   Effect: 'Allow',
   Action: actions.map((action) => `dynamodb:${action}`),
   Resource: tableArn(table),
-  ...(keys && { Condition: onItemsOf(keys, { attributes }) }),
+  ...(keys && { Condition: onItemsOf(keys, limits) }),
 });
 
 function tableOf(key: string): string {
+  if (key === 'started') return `${TABLES.elections}/index/once`;
   if (key.startsWith('task#')) return TABLES.tasks;
   if (key.startsWith('lane#')) return `${TABLES.tasks}/index/open`;
   return key.startsWith('cell#') ? TABLES.cells : TABLES.elections;
@@ -42,6 +43,8 @@ for (const row of rowsOf(sectionOf('iam-roles'))) {
   ROLES.set(role, [...(ROLES.get(role) ?? []), row]);
 }
 
+const KEYED_LOCKS = JSON.parse(codeAt('iam-all-elections'))['ForAllValues:StringNotLike']['dynamodb:LeadingKeys'];
+
 /** @param grant as for `--grant`: a role, with or without a name */
 export function policyOfGrant(grant: string): PolicyStatement[] {
   const [role, names = '*/*'] = grant.split('=') as [string, string?];
@@ -52,7 +55,10 @@ export function policyOfGrant(grant: string): PolicyStatement[] {
     if (patterns.length === 0) return policyOfGrant(`${actions[0]}=${names}`);
     const keys = patterns.map((key) => key.replace('NAME', name).replace('POOL', pool));
     const attributes = actions.filter((code) => !isAction(code));
-    return allow(actions.filter(isAction), tableOf(keys[0]!), keys, attributes.length > 0 ? attributes : undefined);
+    return allow(actions.filter(isAction), tableOf(keys[0]!), keys, {
+      ...(attributes.length > 0 && { attributes }),
+      ...(name === '*' && ['observer', 'operator'].includes(role) && { except: KEYED_LOCKS }),
+    });
   });
 }
 

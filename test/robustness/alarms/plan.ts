@@ -8,6 +8,7 @@ import { ELECTION_SCENARIOS } from './election-scenarios.js';
 import { functionScenarios } from './function-scenarios.js';
 import { FUNCTION_SET_UPS } from './function-set-ups.js';
 import { JOB_SCENARIOS } from './job-scenarios.js';
+import { ONCE_SCENARIOS } from './once-scenarios.js';
 import { QUEUE_SCENARIOS } from './queue-scenarios.js';
 import type { Scenario } from './scenario.js';
 import { SERVER_JOB_SCENARIOS } from './server-job-scenarios.js';
@@ -24,6 +25,7 @@ export const SCENARIOS: readonly Scenario[] = [
   ...SERVER_JOB_SCENARIOS,
   ...SETTING_SCENARIOS,
   ...CONTAINER_SCENARIOS,
+  ...ONCE_SCENARIOS,
   ...CLUSTER_SCENARIOS,
   ...CELL_SCENARIOS,
 ];

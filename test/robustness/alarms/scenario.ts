@@ -6,7 +6,7 @@ export interface SetUp {
   /** `table.ts` maps it to a table of the manual. */
   readonly name: string;
   /** Set-ups of one kind have the same alarms. */
-  readonly kind: 'election' | 'job' | 'SAM' | 'cluster' | 'cell';
+  readonly kind: 'election' | 'job' | 'SAM' | 'once' | 'cluster' | 'cell';
   readonly assembly: () => Assembly;
 }
 

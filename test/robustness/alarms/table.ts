@@ -30,6 +30,7 @@ const TABLES: Readonly<Record<string, Variants>> = {
     mixed: 'beside a function',
   },
   'The SAM template, with `leaderOnly()`': { SAM: '' },
+  '`OnceAlarms`': { once: '' },
   '`TenureCluster`': { cluster: '' },
   '`Cell`': { cell: '', 'cell with its own image': '' },
 };

@@ -11,6 +11,7 @@ import {
   HTTP_LOCK,
   HTTP_LOCK_PRICES,
   hourly,
+  ONCE_PRICES,
   TABLES,
 } from '../../support/costs.js';
 import { tableAt } from '../../support/markers.mjs';
@@ -51,6 +52,8 @@ test('the prices that pages quote', () => {
     'monitored-job': job.total,
     'million-locks': documented('acquire a mutex and release it').at(-1)!,
     'million-once': documented('run work once').at(-1)!,
+    'once-alarm': ONCE_PRICES.alarm,
+    'once-index': ONCE_PRICES.index,
     pool: pool.total,
     cell: cell.total,
   };

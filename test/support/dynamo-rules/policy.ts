@@ -46,10 +46,11 @@ function holds(test: string, patterns: Patterns, { leadingKeys, attributes = [],
   const [, key] = /^(?:Arn|String)Equals (ecs:\w+|iam:PassedToService|aws:ResourceTag\/.+)$/.exec(test) ?? [];
   if (key !== undefined) return [patterns].flat().some((value) => value === keys?.[key]);
   if (test === 'ArnNotLike aws:PrincipalArn') return !isLike(CALLER, patterns);
-  const [, set, comparison, of] =
-    /^For(AllValues|AnyValue):String(Like|Equals) dynamodb:(LeadingKeys|Attributes)$/.exec(test) ?? [];
+  const [, set, not, comparison, of] =
+    /^For(AllValues|AnyValue):String(Not)?(Like|Equals) dynamodb:(LeadingKeys|Attributes)$/.exec(test) ?? [];
   if (set === undefined) throw new Error(`The condition ${test} is not known here.`);
-  const matches = (key: string) => (comparison === 'Like' ? isLike(key, patterns) : [patterns].flat().includes(key));
+  const fits = (key: string) => (comparison === 'Like' ? isLike(key, patterns) : [patterns].flat().includes(key));
+  const matches = (key: string) => fits(key) === (not === undefined);
   // As in IAM, `ForAllValues` holds for a request without keys.
   const values = of === 'LeadingKeys' ? leadingKeys : attributes;
   return set === 'AllValues' ? values.every(matches) : values.some(matches);

@@ -30,7 +30,7 @@ interface Input {
   readonly ScanIndexForward?: boolean;
   readonly ConsistentRead?: boolean;
   readonly RequestItems?: Record<string, { readonly Keys: readonly Item[]; readonly ConsistentRead?: boolean }>;
-  readonly TransactItems?: readonly { readonly Update: Input; readonly Get: Input }[];
+  readonly TransactItems?: readonly { readonly Update: Input; readonly ConditionCheck?: Input; readonly Get: Input }[];
   readonly Statements?: readonly Statement[];
 }
 
@@ -83,7 +83,13 @@ export class MemoryTable {
     if (name === 'BatchGetItemCommand') return this.#getAll(input.RequestItems!);
     if (name === 'BatchExecuteStatementCommand')
       return { Responses: input.Statements!.map((one) => this.#insert(one)) };
-    if (name === 'TransactWriteItemsCommand') return this.transact(input.TransactItems!.map(({ Update }) => Update));
+    if (name === 'TransactWriteItemsCommand') {
+      const parts = input.TransactItems!;
+      return this.transact(
+        parts.flatMap(({ Update }) => Update ?? []),
+        parts.flatMap(({ ConditionCheck }) => ConditionCheck ?? []),
+      );
+    }
     if (name === 'QueryCommand') return this.#query(input);
     if (name === 'UpdateItemCommand') return this.#update(input);
     if (name === 'PutItemCommand') return this.#replace(keyOf(input.Item!), input.Item, input);
@@ -111,13 +117,14 @@ export class MemoryTable {
     return {};
   }
 
-  /** Applies `UpdateItem` inputs atomically. */
-  transact(updates: readonly object[]): object {
+  /** Applies `UpdateItem` inputs atomically, if the condition checks hold. */
+  transact(updates: readonly object[], checks: readonly Input[] = []): object {
     const before = new Map((updates as Input[]).map(({ Key }) => [keyOf(Key!), this.items.get(keyOf(Key!))]));
     if ([...before.keys()].some((key) => this.contended.has(key))) throw cancelled('TransactionConflict');
     const { changed } = this;
     this.changed = () => {};
     try {
+      for (const check of checks) this.#checked(this.items.get(keyOf(check.Key!)), check);
       for (const update of updates) this.#update(update);
     } catch (error) {
       for (const [key, item] of before) this.#put(key, item);

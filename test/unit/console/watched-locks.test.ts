@@ -17,10 +17,19 @@ const held = (key: string) => leaseItem(key, 'mutex', { holder: { S: 'ada' } });
 const once = (key: string, S: string) => leaseItem(key, 'once', { state: { S }, reason: { S: 'resigned' } });
 const many = (length: number, one: (key: string) => Item) => Array.from({ length }, (_, n) => one(`${n}`));
 
-/** @param itemsOf the items of a page that pass the filter. It may throw */
-function stubTable(pages: number, itemsOf: (page: number) => Item[]) {
+/**
+ * @param itemsOf the items of a page that pass the filter. It may throw
+ * @param indexed the unfinished keys in the index, if the table has one
+ */
+function stubTable(pages: number, itemsOf: (page: number) => Item[], indexed?: Item[]) {
+  let queries = 0;
   const requests: ScanCommand['input'][] = [];
   const send = async ({ input }: ScanCommand) => {
+    if (input.IndexName !== undefined) {
+      queries += 1;
+      if (indexed === undefined) throw Object.assign(new Error('No such index.'), { name: 'ValidationException' });
+      return { Items: indexed };
+    }
     requests.push(input);
     const page = Number(input.ExclusiveStartKey?.page?.N ?? 0);
     const LastEvaluatedKey = page + 1 < pages ? { page: N(page + 1) } : undefined;
@@ -33,7 +42,7 @@ function stubTable(pages: number, itemsOf: (page: number) => Item[]) {
     for (let n = 1; n < times; n += 1) await locks.list().then(() => pass(2_000));
     return (await locks.list())!;
   };
-  return { requests, poll, pass };
+  return { requests, poll, pass, queries: () => queries };
 }
 
 test('scans a few pages at a time, finds an unknown key at the end, and then rests', async () => {
@@ -77,4 +86,18 @@ test('starts over after nobody has looked, and reports a malformed record beside
   await pass(3_600_000);
   expect((await poll(1)).value).toMatchObject({ scan: 'scanning', held: { length: 1 }, malformed: { length: 1 } });
   expect(requests[4]!.ExclusiveStartKey).toBeUndefined();
+});
+
+test('lists the unknown outcomes of the index once each, also those beyond the scan, and follows it', async () => {
+  const indexed = [once('scanned', 'started'), once('beyond', 'started')];
+  const { poll } = stubTable(10_000, (page) => (page === 0 ? [indexed[0]!] : []), indexed);
+  const keysAfter = async (polls: number) => (await poll(polls)).value!.keys.map(({ key }) => key).sort();
+  expect(await keysAfter(1)).toEqual(['beyond', 'scanned']);
+  indexed.pop();
+  expect(await keysAfter(7)).toEqual(['scanned']);
+});
+
+test('seldom asks for an index that the table lacks', async () => {
+  const { poll, queries } = stubTable(1, () => [once('scanned', 'started')]);
+  expect([(await poll(100)).value!.keys.length, queries()]).toEqual([1, 1]);
 });

@@ -16,6 +16,7 @@ import { JOB_ALARMS } from '../../../lib/cloud/job/monitoring.js';
 import { ALL_CELL_METRICS } from '../../../lib/names/cell-metrics.js';
 import { CLUSTER_METRICS, OPTIONAL_POOL_METRICS, POOL_METRICS } from '../../../lib/names/cluster-metrics.js';
 import { METRICS, WORK_METRICS } from '../../../lib/names/metrics.js';
+import { ONCE_METRICS } from '../../../lib/names/once-metrics.js';
 import { sectionOf } from '../../support/markers.mjs';
 
 // The `runbook` option links each alarm of a construct to the heading of its name on one page.
@@ -41,6 +42,7 @@ test('every metric is listed', () => {
     ...POOL_METRICS,
     ...OPTIONAL_POOL_METRICS,
     ...ALL_CELL_METRICS,
+    ...ONCE_METRICS,
   })) {
     expect(section).toContain(`\`${name}\``);
   }

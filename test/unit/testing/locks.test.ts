@@ -208,3 +208,23 @@ test.for([
   await world.settle(ada.wait(1_300));
   expect(order).toEqual(expected);
 });
+
+test('listUnknown() has the keys of a name that have thrown or crashed, until they are settled', async () => {
+  const { world, ada, ben, cy } = scene();
+  const never = { safeToRepeat: false };
+  const fail = () => Promise.reject(new Error('no answer'));
+  const once = (key: string, by = ada, name = 'charges') => by.once({ name, key });
+  const keys = () => cy.listUnknown('charges').map(({ key }) => key);
+  await world.settle(once('paid').run(() => 1, never));
+  for (const one of [once('threw'), once('other', ada, 'charges.old')])
+    await expect(world.settle(one.run(fail, never))).rejects.toThrow('no answer');
+  void once('crashed', ben).run(() => new Promise(() => {}), never);
+  await world.pass(30_000);
+  expect(keys()).toEqual(['threw']);
+  ben.kill();
+  await world.pass(11_000);
+  expect(keys()).toEqual(['threw', 'crashed']);
+  await world.settle(once('threw').resolve(cy.listUnknown('charges')[0]!, 1));
+  expect(keys()).toEqual(['crashed']);
+  expect(() => cy.listUnknown('a#b')).toThrow('must be the name of a Once');
+});
