@@ -30,7 +30,7 @@ test('matches the doc comments (if not, run `npm run reference`)', async () => {
 const UNDECLARED =
   'chargeNextCustomer nextStep work pool invoice input dueInvoices charge sendInvoices error metrics flush workerRole table ' +
   'watchdog events deadLetterQueue deadLetters heartbeater cluster service candidate targets pager mail monitoring a b app leases noticeQueue ' +
-  'web workers sums api print vpc container messagesAfter deliver total';
+  'web workers sums api print vpc container messagesAfter deliver total shop ask tableName';
 const GIVEN = `
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb';
 import type { Construct } from 'constructs';

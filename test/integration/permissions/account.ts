@@ -116,8 +116,8 @@ export class Account implements AsyncDisposable {
 
   /** Starts a program as the role. @param source its path from the root */
   start(source: string, args: readonly string[] = [], env: Record<string, string> = {}): Subprocess {
-    // `run` and `work` hand their deadlines to a process that is on the real clock.
-    const clock = args[0] === 'run' || args[0] === 'work' ? {} : stallFreeEnv(this.engine);
+    // `run`, `once run` and `work` hand their deadlines to a process that is on the real clock.
+    const clock = /^(run|once run|work) /.test(args.join(' ')) ? {} : stallFreeEnv(this.engine);
     const program = new Subprocess(process.execPath, [built(source), ...args], {
       env: { ...process.env, ...this.env, ...clock, ...env },
       ...(args[1] === 'passwd' && { stdin: 'pipe' }),
