@@ -42,7 +42,7 @@ export function debitOrder(documents: DynamoDBDocumentClient, order: Order) {
       ExpressionAttributeValues: { ':change': -order.cents },
     },
   };
-  const once = new Once({ name: 'charges', key: order.id, tableName });
+  const once = new Once({ name: 'debits', key: order.id, tableName });
   return once.run((lease) => lease.fence.write(documents, [debit, lease.complete({ paid: order.cents })]), {
     input: order,
     safeToRepeat: true,

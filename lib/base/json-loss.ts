@@ -7,6 +7,10 @@ export class JsonLoss extends TypeError {}
 /** Comparing or hashing a value needs a stack frame for each level, here and in other languages. */
 const MAX_LEVELS = 1_000;
 
+/** By name, because libraries have their own copies of these classes. */
+const WEB_COLLECTIONS = ['Headers', 'URLSearchParams', 'FormData'];
+const WEB_FILES = ['Blob', 'File'];
+
 export class JsonTooDeep extends JsonLoss {}
 
 /** Names a part that a caller refuses besides the usual ones, also inside an instance of a class. */
@@ -20,14 +24,10 @@ export function isPlainObject(value: object): boolean {
 
 /**
  * As `JSON.stringify()`. It does not search the fields of an instance of a class, which may hold a private cache.
- * @throws JsonLoss for a promise, an iterator, or a `Map` or `Set` with entries, and for too many levels; the errors of `JSON.stringify()`
+ * @throws JsonLoss for a promise, an iterator, or a built-in collection or buffer with contents, and for too many levels;
+ * the errors of `JSON.stringify()`
  */
 export function stringifyWhole(value: unknown, stricter?: StricterRule): string | undefined {
-  if (stricter === undefined) {
-    // A replacer is slow, and each emptied part leaves this trace.
-    const text: string | undefined = JSON.stringify(value);
-    if (text === undefined || !(text.includes('{}') || mayBeTooDeep(text))) return text;
-  }
   const inInstance = new WeakSet<object>();
   const levels = new WeakMap<object, number>();
   return JSON.stringify(value, function (this: object, _name, part: unknown) {
@@ -53,5 +53,16 @@ function emptiedKind(part: unknown): string | undefined {
   if (typeof then === 'function') return 'a promise';
   if (typeof next === 'function' && (Symbol.iterator in part || Symbol.asyncIterator in part)) return 'an iterator';
   if (types.isMap(part) && part.size > 0) return 'a Map';
-  return types.isSet(part) && part.size > 0 ? 'a Set' : undefined;
+  if (types.isSet(part) && part.size > 0) return 'a Set';
+  if ((types.isAnyArrayBuffer(part) || types.isDataView(part)) && part.byteLength > 0) return 'a buffer';
+  if (Array.isArray(part) || isPlainObject(part)) return undefined;
+  const tag = Object.prototype.toString.call(part).slice('[object '.length, -1);
+  const hasContents =
+    (WEB_COLLECTIONS.includes(tag) && !(part as Headers).keys().next().done) ||
+    (WEB_FILES.includes(tag) && (part as Blob).size > 0);
+  return hasContents ? `an object of the class ${tag}` : undefined;
 }
+
+/** JSON turns these numbers into `null`. A result may have them, because its work is done by then. */
+export const nonFinite: StricterRule = (part) =>
+  typeof part === 'number' && !Number.isFinite(part) ? 'NaN or Infinity' : undefined;

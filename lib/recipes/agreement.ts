@@ -1,6 +1,7 @@
 /** Consensus on a single value, by one conditional write. */
 
 import { show } from '../base/errors.js';
+import { nonFinite } from '../base/json-loss.js';
 import { encodeJson } from '../base/json-text.js';
 import { badOption } from '../base/option-checks.js';
 import { type RecipeContext, type RecipeEffects, type RecipeOptions, recipeContext } from './context.js';
@@ -40,7 +41,7 @@ export class Agreement<T = unknown> {
    * permanent failure such as `TableMissing`
    */
   async propose(value: T): Promise<T> {
-    const text = encodeJson('The proposed value', value, MAX_VALUE_BYTES);
+    const text = encodeJson('The proposed value', value, MAX_VALUE_BYTES, nonFinite);
     if (text === undefined) throw badOption('The proposed value', 'serializable as JSON', value);
     const { clock, random } = this.#context;
     const at = Math.round(clock.now().wall);

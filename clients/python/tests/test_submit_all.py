@@ -1,4 +1,4 @@
-"""`Pool.submit_all()`, which uses only the route for one task."""
+"""`Pool.submit_all()`: its batches, and its single requests to an agent that has no route for them."""
 
 import json
 import signal
@@ -9,6 +9,24 @@ from fronts import Handler, answer, front
 from tenure import Pool, Problem
 
 CREATED = answer(200, {"created": True})
+NO_ROUTE = answer(404, {"code": "NotFound"})
+
+
+@pytest.mark.parametrize(("payload", "count", "sizes"), [(1, 2_001, [1_000, 1_000, 1]), ("é" * 4_000, 50, [41, 9])])
+def test_a_batch_has_a_thousand_tasks_or_a_megabyte(payload: object, count: int, sizes: list) -> None:
+    sent = []
+
+    def reply(handler: Handler) -> None:
+        tasks = json.loads(handler.sent)["tasks"]
+        sent.append(len(tasks))
+        assert len(handler.sent) <= 2**20
+        handler.reply(200, {"tasks": [{"key": task["key"], "created": True} for task in tasks]})
+
+    keys = [str(n) for n in range(count)]
+    assert Pool(front(batch=[reply] * 3), "shop/sums").submit_all(dict.fromkeys(keys, payload)) == dict.fromkeys(
+        keys, True
+    )
+    assert sent == sizes
 
 
 def test_tasks_are_sent_together_and_reported_by_key() -> None:
@@ -18,14 +36,14 @@ def test_tasks_are_sent_together_and_reported_by_key() -> None:
         together.wait()
         CREATED(handler)
 
-    pool = Pool(front(tasks=[reply] * 3), "shop/sums")
+    pool = Pool(front(batch=[NO_ROUTE], tasks=[reply] * 3), "shop/sums")
     assert list(pool.submit_all({"c": 1, "a": 2, "b": 3}).items()) == [("c", True), ("a", True), ("b", True)]
     assert pool.submit_all({}) == {}
 
 
 def test_a_throttled_task_is_sent_again_with_its_key() -> None:
     sent = []
-    api = front(lambda event: sent.append(json.loads(event["body"])), tasks=[answer(503, {})])
+    api = front(lambda event: sent.append(json.loads(event["body"])), batch=[NO_ROUTE], tasks=[answer(503, {})])
     with pytest.raises(Problem):  # no such pool
         Pool(api, "shop/none").submit_all({"a": 1}, replace=True)
     assert sent == [{"payload": 1, "key": "a", "replace": True}]
@@ -34,12 +52,12 @@ def test_a_throttled_task_is_sent_again_with_its_key() -> None:
 def test_a_refusal_stops_the_list() -> None:
     refusals = [answer(400, {"detail": "too large"})] * 100
     with pytest.raises(Problem, match="too large"):
-        Pool(front(tasks=refusals), "shop/sums").submit_all({str(n): n for n in range(100)})
+        Pool(front(batch=[NO_ROUTE], tasks=refusals), "shop/sums").submit_all({str(n): n for n in range(100)})
     assert len(refusals) >= 100 - 32
 
 
 def test_ctrl_c_stops_the_list() -> None:
-    pool, sent, resumed = Pool("http://127.0.0.1:1", "shop/sums"), [], threading.Event()
+    pool, sent, resumed = Pool(front(batch=[NO_ROUTE]), "shop/sums"), [], threading.Event()
     main, before = threading.get_ident(), set(threading.enumerate())
 
     def submit(_: int, key: str, __: bool) -> None:
@@ -52,7 +70,11 @@ def test_ctrl_c_stops_the_list() -> None:
     signal.signal(signal.SIGINT, signal.default_int_handler)
     with pytest.raises(KeyboardInterrupt):
         pool.submit_all({str(n): n for n in range(100)})
-    threads = [thread for thread in set(threading.enumerate()) - before if thread.is_alive()]
+    threads = [
+        thread
+        for thread in set(threading.enumerate()) - before
+        if thread.is_alive() and "process_request" not in thread.name
+    ]
     assert all(thread.daemon for thread in threads)
     resumed.set()
     for thread in threads:

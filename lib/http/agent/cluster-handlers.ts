@@ -2,6 +2,7 @@
 import type { Context } from 'hono';
 import { streamSSE } from 'hono/streaming';
 import { show, TenureError } from '../../base/errors.js';
+import { JsonText } from '../../base/json-text.js';
 import { anySignal, type ReadonlyLatch } from '../../base/latch.js';
 import type { Paused, Priority, SubmitOptions, Workforce } from '../../tasks/workforce/index.js';
 import { unparsed } from '../../tasks/workforce/overview.js';
@@ -92,6 +93,14 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
       submit: async (c) => {
         const { payload, ...options }: RequestOf<'Submit'> = await bodyKeeping(c, ROUTES.submit.body, 'payload');
         return c.json(await inPool(c, (pool) => pool.submit(payload, options as SubmitOptions)));
+      },
+      submitAll: async (c) => {
+        const request: RequestOf<'SubmitAll'> = await bodyOf(c, ROUTES.submitAll.body);
+        const tasks = request.tasks.map(({ payloadJson, ...options }) => ({
+          ...(options as SubmitOptions),
+          payload: new JsonText(payloadJson),
+        }));
+        return c.json({ tasks: await inPool(c, (pool) => pool.submitAll(tasks)) });
       },
       task: async (c) => {
         const { waitMs = 0, details }: RequestOf<'TaskQuery'> = queryOf(c, ROUTES.task.query);

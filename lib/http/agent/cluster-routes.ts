@@ -105,6 +105,19 @@ export const CLUSTER_ROUTES = {
     agent: true,
     problems: [404],
   },
+  submitAll: {
+    method: 'post',
+    path: `${CLUSTER}/pools/{pool}/batch`,
+    inPath: schemas.CLUSTER_PATH,
+    summary: 'Submit many tasks',
+    description:
+      'The body may have 1 MiB. If any task is invalid, none is stored. After a 503, some may be, and the request can be ' +
+      'retried like that for one task.',
+    body: schemas.SubmitAll,
+    answer: schemas.SubmittedAll,
+    agent: true,
+    problems: [404],
+  },
   task: {
     method: 'get',
     path: `${TASKS}/{key}`,

@@ -69,6 +69,13 @@ describe.concurrent('once run', () => {
     },
   );
 
+  test("without a key, the command's first word is not taken for one", async ({ cli, scene }) => {
+    const start = (...words: string[]) =>
+      cli.start(['once', 'run', scene.name, '--safe-to-repeat', '--', ...words]).ended;
+    expect(await start('env', 'true')).toMatchObject({ code: 2, err: expect.stringContaining('a key before --') });
+    expect(await start('-7', 'true')).toMatchObject({ code: 0 });
+  });
+
   test('a failure blocks the key, until the printed command forgets it', async ({ cli, scene }) => {
     expect(await run(cli, scene, '--never-repeat', 'exit 9').ended).toMatchObject({ code: 9 });
     const blocked = await run(cli, scene, '--never-repeat', 'echo ran >> "$1"').ended;

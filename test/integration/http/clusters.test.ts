@@ -1,6 +1,7 @@
 /** Clusters and task pools over HTTP. Every response is validated against the OpenAPI document. */
 import { randomBytes } from 'node:crypto';
 import { beforeAll, describe, expect, inject, vi } from 'vitest';
+import { realClock } from '../../../lib/base/clock.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
@@ -193,6 +194,44 @@ describe.concurrent('a cluster', () => {
     expect((await host.ask('GET', `${path}/none`)).body.code).toBe('NoTask');
     const long = await host.ask('POST', path, { payload: 'x'.repeat(8_191) });
     expect(long).toMatchObject({ status: 400, body: { code: 'RecordTooLarge' } });
+  });
+
+  test.for(['ends it', 'asks for the next'])(
+    'holds up the group of a cancelled task beyond its grant, until the client %s',
+    async (how, { scene }) => {
+      const { host, pool, path, join, claim } = await programsOf(scene);
+      for (const key of ['slow', 'next']) await pool.submit(0, { key, group: 'account-7', ordered: true });
+      const program = await join(2_000);
+      const slow = await claim(program);
+      await pool.cancel('slow');
+      const at = `${path}/pools/sums/tasks/slow`;
+      const query = `program=${program}&claim=${slow.claim}`;
+      await until('the stop', async () => (await host.ask('GET', `${at}/claim?${query}`)).body.remainingMs === 0);
+      const stoppedAt = realClock.now().mono;
+      await until('two grants to pass', async () => {
+        await host.ask('GET', `${path}/membership?program=${program}`);
+        return realClock.now().mono - stoppedAt > 4_000;
+      });
+      expect((await pool.context.tasks.read('next'))!.attempt).toBeUndefined();
+      if (how === 'ends it') await host.ask('POST', `${at}/complete`, { program, claim: slow.claim });
+      await until('the next task', async () => (await claim(program)).key === 'next');
+    },
+  );
+
+  test('accepts a batch whole or not at all, and answers a repeated failure alike', async ({ scene }) => {
+    const { host, pool, path, join, claim } = await programsOf(scene);
+    await pool.submit(1, { key: 'old', delayMs: 3_600_000 });
+    const batch = (...tasks: object[]) => host.ask('POST', `${path}/pools/sums/batch`, { tasks });
+    const fresh = { key: 'new', payloadJson: '1234567890123456789' };
+    expect((await batch(fresh, { payloadJson: '{' })).status).toBe(400);
+    expect((await batch(fresh, { key: 'old', payloadJson: '2' })).body.tasks).toEqual([
+      { key: 'new', created: true },
+      { key: 'old', created: false, conflict: true },
+    ]);
+    const program = await join(600_000);
+    const failure = { program, claim: (await claim(program)).claim, retry: false };
+    const fail = async () => (await host.ask('POST', `${path}/pools/sums/tasks/new/fail`, failure)).body.accepted;
+    expect([await fail(), (await pool.result('new')).state, await fail()]).toEqual([true, 'failed', true]);
   });
 
   test('carries the text of payloads and results unchanged, and reports conflicts', async ({ scene }) => {

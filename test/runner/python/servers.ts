@@ -26,7 +26,7 @@ try {
   const cluster = new Cluster({ ...table, name: 'shop' });
   const pool = new Workforce({ cluster, name: 'sums', tableName: 'tasks', lanes: 1 });
   await pool.submit(1, { key: 'a', delayMs: 3_600_000 });
-  for (const name of ['odd', 'long', 'limited']) {
+  for (const name of ['odd', 'long', 'limited', 'batches']) {
     await new Workforce({ cluster, name, tableName: 'tasks', lanes: 1 }).submit(1, { key: 'a', delayMs: 3_600_000 });
   }
   const options = { ...table, port: 0, token: false, requestTimeoutMs: 10_000 } as const;

@@ -42,7 +42,7 @@ export function addExportCommand(cell: Command, toAction: ToAction): void {
     .addHelpText(
       'after',
       '\nExamples:\n  $ tenure cell export shop.tenure --cell shop\n  $ tenure cell export shop.tenure --cell shop --at 10m\n' +
-        '  $ tenure cell export - --cell shop | aws s3 cp - s3://backups/shop.tenure',
+        '  $ tenure cell export shop.tenure --cell shop --overwrite && aws s3 cp shop.tenure s3://backups/shop.tenure',
     );
   addMomentOptions(command).action(toAction(runExport));
 }

@@ -11,7 +11,7 @@ import { anySet, firstOf, Latch } from '../../../base/latch.js';
 import { decodeText } from '../../../base/text-input.js';
 import { guardianProcess } from '../../../election/guardian/guardian-process.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
-import { Finished, type Task } from '../../../tasks/workforce/tasks/claim.js';
+import { Finished, type Task, unstorable } from '../../../tasks/workforce/tasks/claim.js';
 import { MAX_JSON_BYTES } from '../../../tasks/workforce/tasks/dynamodb.js';
 import { PostponeError, ReleaseTask } from '../../../tasks/workforce/tasks/handler-errors.js';
 import {
@@ -157,13 +157,6 @@ const MAX_OUTPUT_BYTES = 65_536;
 const LINE_CHARS = 4_096;
 
 const closing = (stream: Readable): Promise<void> => new Promise((resolve) => stream.once('close', resolve));
-
-/** A result that cannot be serialised. Its task is done without a value and says why, so the command does not run again. */
-const unstorable = (why: unknown) => ({
-  toJSON() {
-    throw why;
-  },
-});
 
 /** Collects standard output, in bounded memory. */
 class Output {

@@ -2,7 +2,7 @@
 
 import { describe, expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../../lib/tasks/workforce/index.js';
-import type { Handler } from '../../../../lib/tasks/workforce/tasks/claim.js';
+import type { Handler, Task } from '../../../../lib/tasks/workforce/tasks/claim.js';
 import type { SubmitOptions } from '../../../../lib/tasks/workforce/tasks/submission.js';
 import { keysOfOneLane } from '../../../support/simulation/tasks/workforce/setup.js';
 import {
@@ -136,11 +136,32 @@ test('an attempt fails at its time limit whatever its handler does, and its grou
   expect(await within(pool.result('quick'))).toMatchObject({ value: 'done by a' });
 });
 
+test("a try's signal aborts after a throw, before the next try starts, but not after a return", async () => {
+  const world = new WorkforceSimulation(1);
+  const hand = world.addWorker('a');
+  await world.until('every lane has an owner', () => world.isOwned());
+  await world.answer(hand.worker!.close());
+  const tries: Task[] = [];
+  hand.pool.work(hand.membership!, (task) => {
+    tries.push(task);
+    if (task.tries === 0) throw new Error('one branch has failed');
+    return [tries[0]!.signal.aborted, tries[0]!.remainingMs()];
+  });
+  const { key } = await world.answer(hand.pool.submit({ isPlain: true }));
+  expect(await world.answer(hand.pool.result(key))).toMatchObject({ state: 'done', value: [true, 0] });
+  expect(tries[1]!.signal.aborted).toBe(false);
+});
+
 test('the error for a delay says what to write, if rounding would correct it', async () => {
   const { pool } = (await scene()).hand;
   for (const delayMs of [-1, 0.5])
     await expect(pool.submit({}, { delayMs })).rejects.toEqual(bad('write `Math.max(0, Math.ceil(ms))`'));
   for (const delayMs of [Number.NaN, 1e12]) await expect(pool.submit({}, { delayMs })).rejects.toThrow(/but is \w+\.$/);
+});
+
+test('a payload with NaN is refused', async () => {
+  const { hand } = await scene();
+  await expect(hand.pool.submit({ takesMs: Number.NaN })).rejects.toEqual(bad('NaN or Infinity'));
 });
 
 test('an ordered task needs a group, and cannot be delayed', async () => {
