@@ -142,14 +142,16 @@ test("a try's signal aborts after a throw, before the next try starts, but not a
   await world.until('every lane has an owner', () => world.isOwned());
   await world.answer(hand.worker!.close());
   const tries: Task[] = [];
+  let firstTry: unknown;
   hand.pool.work(hand.membership!, (task) => {
     tries.push(task);
     if (task.tries === 0) throw new Error('one branch has failed');
-    return [tries[0]!.signal.aborted, tries[0]!.remainingMs()];
+    firstTry = [tries[0]!.signal.aborted, tries[0]!.remainingMs()];
+    return 'done by a';
   });
   const { key } = await world.answer(hand.pool.submit({ isPlain: true }));
-  expect(await world.answer(hand.pool.result(key))).toMatchObject({ state: 'done', value: [true, 0] });
-  expect(tries[1]!.signal.aborted).toBe(false);
+  expect(await world.answer(hand.pool.result(key))).toMatchObject({ state: 'done' });
+  expect([firstTry, tries[1]!.signal.aborted]).toEqual([[true, 0], false]);
 });
 
 test('the error for a delay says what to write, if rounding would correct it', async () => {
