@@ -233,7 +233,7 @@ export class Fence {
 
   /**
    * Returns whether {@link write}, {@link check}, {@link stamp} or a checkpoint's save failed because a later term has
-   * started. If so, the election emits `fenced`. Returns false if only your own condition failed, and for any other error.
+   * started, or an operator has taken the fence. If so, the election emits `fenced`. Returns false if only your own condition failed, and for any other error.
    *
    * @param error the error that a command was rejected with
    * @param options.attribute the same as for {@link stamp}
@@ -252,9 +252,21 @@ export class Fence {
     if (isTenureError(error, 'LeadershipLost') && error.details.election === this.scope.election)
       terms.push(error.details.fenceTerm);
     const later = terms.map(Number).filter((term) => term > this.term);
-    if (later.length === 0) return false;
-    this.scope.onRefused?.(Math.max(...later));
+    if (later.length === 0 && !this.#wasTaken(error)) return false;
+    this.scope.onRefused?.(Math.max(this.term, ...later));
     return true;
+  }
+
+  /** Whether the error shows this term's fence with another owner, as after an operator has changed a lane's checkpoint. */
+  #wasTaken(error: unknown): boolean {
+    const { election, attempt } = this.scope;
+    if (isTenureError(error, 'LeadershipLost')) {
+      const { details } = error;
+      return details.election === election && details.reason === 'superseded' && details.fenceTerm === this.term;
+    }
+    const { pk, sk } = this.#key();
+    const fence = refusedItems(error).find((item) => plainOf(item.pk) === pk && plainOf(item.sk) === sk);
+    return Number(plainOf(fence?.term)) === this.term && (plainOf(fence?.attempt) ?? attempt) !== attempt;
   }
 
   #key(): { pk: string; sk: string } {

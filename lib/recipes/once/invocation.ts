@@ -13,6 +13,7 @@ import { MIN_LEASE_MS } from '../../lease/timing.js';
 
 /** The part of Lambda's context that tells the time until the timeout. */
 export interface InvocationContext {
+  /** The ms until the timeout. */
   getRemainingTimeInMillis(): number;
 }
 

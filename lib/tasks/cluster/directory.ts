@@ -62,8 +62,8 @@ export class Directory {
     const available = members.filter((seen) => this.#isAvailable(seen, now)).map(({ member }) => member);
     const near = available.filter((member) => zone !== undefined && member.zone === zone);
     const leased = members.filter(({ isOverdue }) => !isOverdue).map(({ member }) => member);
-    const up = members.filter((seen) => isUp(seen) && !seen.isOverdue).map(({ member }) => member);
-    const choice = [near, available, up, leased, all].find(({ length }) => length > 0);
+    const started = leased.filter(({ status }) => status !== 'starting');
+    const choice = [near, available, started, leased, all].find(({ length }) => length > 0);
     if (choice === undefined) return undefined;
     if (by === 'two-choices') return this.#target(this.#lessBusy(choice), 1);
     const among = choice === near ? zone : undefined;

@@ -172,7 +172,7 @@ export const SHARD_MUTANTS: readonly Mutant[] = [
     number: 2420,
     name: 'a long timeout passes for progress',
     breaks: 'a long timeout is no progress',
-    patches: [progress('2 * this.#failedAfterMs', '0')],
+    patches: [progress('3 * this.#failedAfterMs', '0')],
     by: { scenario: 'a lane fails slowly, or saves the same checkpoint' },
   },
   {
@@ -193,15 +193,15 @@ export const SHARD_MUTANTS: readonly Mutant[] = [
     number: 2423,
     name: 'a call whose health check has failed is never abandoned',
     breaks: 'the lane continues without it',
-    patches: [runner("term.cause === 'unhealthy' || ", '')],
+    patches: [runner("isAbandoned = term.cause === 'unhealthy'", 'isAbandoned = false')],
     by: { scenario: 'a call hangs, and its health check fails' },
   },
   {
     number: 2424,
-    name: 'a call that an operator has stopped is never abandoned',
-    breaks: 'the lane continues without it',
-    patches: [runner(" || term.cause === 'operator'", '')],
-    by: { scenario: 'an operator changes the checkpoint of a call that hangs' },
+    name: 'a call that an operator has stopped is abandoned',
+    breaks: 'no call runs beside it',
+    patches: [runner("isAbandoned = term.cause === 'unhealthy'", 'isAbandoned = term.cause !== undefined')],
+    by: { scenario: 'an operator changes the checkpoint of a slow call' },
   },
   {
     number: 2425,
@@ -335,7 +335,7 @@ export const SHARD_MUTANTS: readonly Mutant[] = [
     number: 2443,
     name: 'a pool of shards can be paused',
     breaks: 'a pause of shards is refused',
-    patches: [workforce("useOfPlan(plan))) === 'shards'", "useOfPlan(plan))) === 'never'")],
+    patches: [workforce("this.#use) === 'shards'", "this.#use) === 'never'")],
     by: { scenario: 'an operator pauses a pool of shards, and one of tasks' },
   },
   {
@@ -361,9 +361,9 @@ export const SHARD_MUTANTS: readonly Mutant[] = [
   },
   {
     number: 2447,
-    name: 'discover() does not prefer a failed member to a draining one',
-    breaks: 'a member that has failed comes before a draining one',
-    patches: [directory('available, up, leased', 'available, leased')],
+    name: 'discover() does not prefer a failed member to a starting one',
+    breaks: 'a member that has failed comes before a starting one',
+    patches: [directory('available, started, leased', 'available, leased')],
     by: { scenario: 'no member is up' },
   },
   {

@@ -35,6 +35,8 @@ export class LaneOperator {
   constructor(
     private readonly open: () => PoolContext,
     private readonly number: number,
+    /** The number of lanes that a new pool will have, if it is known. */
+    private readonly lanes = MAX_LANES,
   ) {
     this.#keys = laneKeys(open(), checkInteger('lane', number, 0, MAX_LANES - 1));
   }
@@ -134,9 +136,8 @@ export class LaneOperator {
   }
 
   #checkLane({ pool }: PoolContext, plan: LanePlan | undefined): void {
-    if (plan === undefined) return;
-    checkInteger('lane', this.number, 0, plan.lanes.length - 1);
-    if (useOfPlan(plan) === 'tasks')
+    checkInteger('lane', this.number, 0, (plan?.lanes.length ?? this.lanes) - 1);
+    if (plan !== undefined && useOfPlan(plan) === 'tasks')
       throw new TenureError('BadOption', `Pool ${show(pool)} runs tasks, so its lanes have no checkpoints.`);
   }
 

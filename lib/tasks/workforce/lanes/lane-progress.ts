@@ -6,12 +6,12 @@
 import type { Clock } from '../../../base/clock.js';
 
 const FAILING_AFTER = 3;
-/** A call that has lasted this long has made progress, however long the failed one before it was. */
-const MAX_PROOF_MS = 300_000;
+/** A call that has lasted this long has made progress, however long the failed ones before it were. */
+const MAX_PROOF_MS = 900_000;
 
 export class LaneProgress {
   #failures = 0;
-  /** For how long the last call ran, if it failed. */
+  /** The longest call among those failures. */
   #failedAfterMs = 0;
   /** Whether the running call has made progress. */
   #hasProgressed = (): boolean => false;
@@ -39,13 +39,14 @@ export class LaneProgress {
     const startedAt = this.clock.now().mono;
     const ranMs = () => this.clock.now().mono - startedAt;
     const startedFrom = checkpoint();
-    // A call that fails after a long timeout must not pass for progress each time.
-    const proofMs = Math.min(MAX_PROOF_MS, Math.max(this.leaseMs, 2 * this.#failedAfterMs));
+    // A call that fails after a long timeout, or after a backoff that doubles, must not pass for progress.
+    const proofMs = Math.min(MAX_PROOF_MS, Math.max(this.leaseMs, 3 * this.#failedAfterMs));
     this.#hasProgressed = () => checkpoint() !== startedFrom || ranMs() >= proofMs;
     return (hasFailed) => {
       if (!hasFailed || this.#hasProgressed()) this.#failures = 0;
+      const longestMs = this.#failures === 0 ? 0 : this.#failedAfterMs;
       if (hasFailed) this.#failures += 1;
-      this.#failedAfterMs = hasFailed ? ranMs() : 0;
+      this.#failedAfterMs = hasFailed ? Math.max(longestMs, ranMs()) : 0;
       this.#hasProgressed = () => false;
     };
   }

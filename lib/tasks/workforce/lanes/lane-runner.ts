@@ -155,7 +155,7 @@ export class LaneRunner {
 
   /**
    * A call that outlasts `drainMs` may only be slow, and another call would run beside it. So it is abandoned only if its
-   * health check or an operator has said that it must stop.
+   * health check has failed.
    */
   async #awaitCall(term: LaneTerm, done: ReadonlyLatch): Promise<void> {
     const { session } = this;
@@ -163,7 +163,7 @@ export class LaneRunner {
     await anySet(term.stopped, done);
     await sleep(this.#lease.clock, drainMs, done, session.left);
     if (!done.isSet && !session.isClosing) {
-      const isAbandoned = term.cause === 'unhealthy' || term.cause === 'operator';
+      const isAbandoned = term.cause === 'unhealthy';
       const next = isAbandoned
         ? 'The lane continues without it, under a higher token.'
         : 'Another worker may take the lane. This one does not work on it again until the call has returned.';

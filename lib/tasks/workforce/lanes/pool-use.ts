@@ -16,7 +16,7 @@ export function useOfPlan({ use, claimants, lanes }: LanePlan): PoolUse | undefi
 
 /**
  * The use for which the next plan assigns lanes. If a plan has none, it is that of most lanes' owners, or else of the first worker.
- * Only ready owners count, because the acknowledgement of a dead one may be from a release that did not mark tasks.
+ * Owners that are gone count only as workers of tasks, because an early release did not mark those.
  * @param ready the workers that may be given lanes
  */
 export function nextUse(
@@ -27,7 +27,8 @@ export function nextUse(
   if (plan.use !== undefined) return plan.use;
   const uses = new Map(ready.map((worker) => [worker, useOfWorker(acks.get(worker)!)]));
   const owners = plan.lanes.flatMap(({ owner = '' }) => uses.get(owner) ?? []);
-  if (owners.length === 0) return uses.values().next().value;
+  const hasRunTasks = plan.lanes.some(({ owner = '' }) => acks.get(owner)?.hasTasks !== undefined);
+  if (owners.length === 0) return hasRunTasks ? 'tasks' : uses.values().next().value;
   return 2 * owners.filter((use) => use === 'shards').length >= owners.length ? 'shards' : 'tasks';
 }
 

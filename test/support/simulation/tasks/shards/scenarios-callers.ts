@@ -50,8 +50,10 @@ export const CALLERS = [
       return [...ids];
     };
     void a!.cluster.override('a', 'down');
+    void b!.membership!.set({ status: 'starting' });
+    same('a member that has failed comes before a starting one', await picks(), ['c']);
     void b!.membership!.set({ status: 'draining' });
-    same('a member that has failed comes before a draining one', await picks(), ['c']);
+    same('a draining member shares with one that has failed', (await picks()).sort(), ['b', 'c']);
     void c!.cluster.override('c', 'down');
     same('a draining member is the last resort', await picks(), ['b']);
     void b!.cluster.override('b', 'down');

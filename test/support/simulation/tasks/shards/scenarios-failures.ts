@@ -124,6 +124,9 @@ export const FAILURES = [
   scenario('a lane fails slowly, or saves the same checkpoint', async () => {
     const [slow] = await shards(failsAfter(1.5 * LEASE_MS));
     must('a long timeout is no progress', await isEverFailing(slow, 6 * LEASE_MS));
+    const [backingOff] = await shards((call) => failsAfter(LEASE_MS * 2 ** Math.min(call.nth, 4))(call));
+    await backingOff.pass(20 * LEASE_MS);
+    must('a backoff that doubles is no progress', await isEverFailing(backingOff, POLL_MS));
     const [stuck] = await shards((call) => call.lane.checkpoint.save(7).then(() => fails(call)));
     must('the same checkpoint is no progress', await isEverFailing(stuck, LEASE_MS));
   }),

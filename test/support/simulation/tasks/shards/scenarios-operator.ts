@@ -102,13 +102,15 @@ export const OPERATOR = [
     must("an operator's change is no failure", !(await sim.view())[0]!.isFailing);
   }),
 
-  scenario('an operator changes the checkpoint of a call that hangs', async () => {
+  scenario('an operator changes the checkpoint of a slow call', async () => {
     const [sim] = await shards(
-      inTurn(({ sleep }) => sleep(1e9)),
+      inTurn(({ sleep }) => sleep(4 * LEASE_MS)),
       { drainMs: LEASE_MS },
     );
     await sim.answer(sim.addOperator().pool.lane(0).setCheckpoint(42));
-    const next = await callOf(sim, 1, 'the lane continues without it', LEASE_MS + RESTART_MS);
+    await sim.pass(2 * LEASE_MS);
+    same('no call runs beside it', sim.calls.length, 1);
+    const next = await callOf(sim, 1, 'the lane continues after it', 2 * LEASE_MS + RESTART_MS);
     same('it is reported', [next.from, codesOf(sim)], [42, ['WorkOverran']]);
   }),
 
