@@ -187,7 +187,14 @@ export const SUITES = {
     steps: tests('languages'),
   },
   python: {
-    subject: ['clients/python/', 'examples/http/', 'examples/terraform/billing.py', 'lib/http/', 'test/runner/python/'],
+    subject: [
+      'clients/python/',
+      'examples/http/',
+      'examples/terraform/billing.py',
+      'lib/http/',
+      'test/runner/python/',
+      ...pagesWith('once-python'),
+    ],
     steps: [
       pytest('the Python client'),
       { ...pytest('the Python client on Python 3.14'), env: { TENURE_PYTHON: '3.14' } },

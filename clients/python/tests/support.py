@@ -97,6 +97,14 @@ def manual_program() -> str:
     )
 
 
+def code_at(marker: str) -> str:
+    """The Python block that follows a marker of the manual."""
+    pattern = rf"<!-- test: {marker} -->\n```python\n(.*?)```"
+    pages = (page.read_text(encoding="utf-8") for page in (ROOT / "docs").glob("*/*.md"))
+    (code,) = [code for page in pages for code in re.findall(pattern, page, re.S)]
+    return code
+
+
 def resolve_to_loopback() -> None:
     resolve = socket.getaddrinfo
     socket.getaddrinfo = lambda _, *rest: resolve("127.0.0.1", *rest)

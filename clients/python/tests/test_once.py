@@ -13,7 +13,7 @@ from typing import Any
 import boto3
 import pytest
 from fronts import Handler, forward, front, throttled
-from support import LONG_MS, agent, background, eventually, hang, own_key, spy, until
+from support import LONG_MS, agent, background, code_at, eventually, hang, own_key, python, spy, until
 from tenure import InputMismatch, LockTimeout, LockUnavailable, Once, OnceLease, OutcomeUnknown, ResultNotStored, once
 
 NEVER = {"safe_to_repeat": False}
@@ -143,6 +143,35 @@ def test_the_decorator_finds_the_context_and_fits_the_lease_and_the_wait_to_it()
     began.wait()
     with pytest.raises((LockTimeout, LockUnavailable)):
         handler({"id": f"{own_key()} slow"}, Context(1_000))
+
+
+def test_work_that_outlives_its_invocation_still_repeats_its_result() -> None:
+    context = Context(8_000)
+
+    def work(_: object) -> str:
+        until(lambda: context.get_remaining_time_in_millis() < -10)
+        return "paid"
+
+    assert charge(front(finish=[throttled])).run(work, context=context, **NEVER) == "paid"
+
+
+def test_the_manuals_program_charges_once() -> None:
+    program = code_at("once-python").replace("order-17", own_key())
+    first, second = python("-c", program), python("-c", program)
+    assert (first.stdout, first.stderr) == ("charging\n{'charge': 'ch_42'}\n", "")
+    assert (second.stdout, second.stderr) == ("{'charge': 'ch_42'}\n", "")
+
+
+def test_the_manuals_handler_debits_each_order_once() -> None:
+    os.environ["AWS_DEFAULT_REGION"] = "eu-west-1"
+    module = {}
+    exec(code_at("once-python-decorator"), module)
+    for name, cents in [("tea", 300), ("tea", 300), ("milk", 50)]:
+        order = {"id": f"{own_key()} {name}", "account": own_key(), "cents": cents}
+        assert module["handler"](order, Context(60_000)) == {"paid": cents}
+    key = {"pk": {"S": f"account#{own_key()}"}, "sk": {"S": "balance"}}
+    item = module["dynamodb"].get_item(TableName="python", Key=key, ConsistentRead=True)["Item"]
+    assert item["cents"] == {"N": "-350"}
 
 
 def test_a_function_without_its_context_says_why_it_waits(caplog: pytest.LogCaptureFixture) -> None:

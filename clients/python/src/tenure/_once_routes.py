@@ -74,6 +74,8 @@ class _OnceRoutes:
 
     async def insist(self, wait: Wait, what: str, field: str, body: dict[str, Any], for_s: float) -> dict[str, Any]:
         """Repeats a request that ends a try, for that long after its first failure, or until the invocation's end."""
+        if self.left_s() <= 0:  # Lambda froze this call, and has thawed it for a later invocation
+            self._ends_at = math.inf
         backoff = _Backoff(f"{self.url}/{what}", 1)
         until = self._ends_at - 0.1
         while True:
