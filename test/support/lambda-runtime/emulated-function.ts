@@ -9,6 +9,7 @@ export class EmulatedFunction {
   readonly environments: Environment[] = [];
   /** Those of the environments that start from now on. */
   readonly variables: Record<string, string>;
+  readonly #client: string[];
 
   /** @param endpoint serves all of its requests to AWS */
   constructor(
@@ -17,8 +18,9 @@ export class EmulatedFunction {
     endpoint: string,
   ) {
     const { Environment, LoggingConfig, MemorySize = 128, Runtime, Timeout = 3 } = resource.properties;
-    if (Runtime !== 'nodejs26.x')
-      throw new Error(`Expected ${resource.path} to run on nodejs26.x, but got ${Runtime}.`);
+    if (Runtime === 'nodejs26.x') this.#client = [runtime.node, runtime.client];
+    else if (Runtime === 'python3.15' && runtime.python) this.#client = [runtime.python, '-B', '-m', 'awslambdaric'];
+    else throw new Error(`Expected ${resource.path} to run on an installed runtime, but got ${Runtime}.`);
     // The SDK would send a message to the host in its queue's URL.
     const queues = new URL(queueUrl('')).origin;
     const own = Object.entries(Environment?.Variables ?? {}).map(([name, text]) => [
@@ -47,7 +49,8 @@ export class EmulatedFunction {
 
   #start(): Environment {
     const { asset, properties } = this.resource;
-    const code = { folder: asset, handler: properties.Handler, variables: { ...this.variables } };
+    const variables = { ...this.variables };
+    const code = { client: this.#client, folder: asset, handler: properties.Handler, variables };
     const environment = new Environment(this.runtime, code);
     this.environments.push(environment);
     return environment;

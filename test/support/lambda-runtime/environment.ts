@@ -15,6 +15,8 @@ const HOST = '127.0.0.1';
 const INVOKE = { method: 'POST', url: '/2015-03-31/functions/function/invocations', headers: {} };
 
 export interface Code {
+  /** The command of the runtime client. */
+  readonly client: readonly string[];
   readonly folder: string;
   /** Such as `index.handler`. */
   readonly handler: string;
@@ -59,7 +61,7 @@ export class Environment {
     await this.#namespace?.end();
   }
 
-  async #start({ emulator, node, client }: Runtime, { folder, handler, variables }: Code): Promise<URL> {
+  async #start({ emulator }: Runtime, { client, folder, handler, variables }: Code): Promise<URL> {
     const [api, front] = [`${HOST}:${await freePort(HOST)}`, `${HOST}:${await freePort(HOST)}`];
     const addresses = ['--runtime-api-address', api, '--runtime-interface-emulator-address', front];
     const env = {
@@ -69,7 +71,7 @@ export class Environment {
       LAMBDA_TASK_ROOT: folder,
       AWS_LAMBDA_LOG_STREAM_NAME: `[$LATEST]${randomUUID().replaceAll('-', '')}`,
     };
-    const command = [emulator, '--log-level', 'error', ...addresses, node, client, handler];
+    const command = [emulator, '--log-level', 'error', ...addresses, ...client, handler];
     this.#namespace = new Subprocess('unshare', [...BELOW_INIT, ...command], { cwd: folder, env });
     const url = new URL(`http://${front}`);
     const probe = () => forward(url, new Agent(), { method: 'GET', url: '/', headers: {} }, Buffer.alloc(0));

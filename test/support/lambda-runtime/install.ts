@@ -2,12 +2,14 @@
 import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { isOnPath } from '../../../lib/local/engine/dynamodb-local.js';
 import { ensureConda, missingConda } from '../conda.js';
 import { canRunContainers, NO_CONTAINERS } from '../container.js';
 import { missingGo } from '../go.js';
 import { installOnce } from '../install-once.js';
+import { ensurePython } from '../python.js';
 
 const run = promisify(execFile);
 
@@ -24,6 +26,8 @@ export interface Runtime {
   readonly emulator: string;
   readonly node: string;
   readonly client: string;
+  /** An interpreter with AWS's client for Python. Only {@link installPythonClient} provides it. */
+  readonly python?: string;
 }
 
 /** Why the runtime cannot be installed or run here; undefined if it can. */
@@ -46,6 +50,13 @@ export async function installRuntime(): Promise<Runtime> {
     node: join(programs, 'node'),
     client: join(client, CLIENT_PACKAGE, 'index.mjs'),
   };
+}
+
+/** @returns the path of its interpreter */
+export function installPythonClient(): Promise<string> {
+  const requirements = fileURLToPath(new URL('requirements.txt', import.meta.url));
+  const title = "Lambda's runtime client for Python";
+  return ensurePython({ title, folder: 'lambda-python', requirements, modules: ['awslambdaric'] }, console.log);
 }
 
 const buildEmulator = (folder: string) =>
