@@ -1,19 +1,18 @@
 /** Clients that openapi-generator makes with its defaults, from the document that the agent serves. */
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { cp, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'vitest';
 import { Mutex } from '../../../../lib/recipes/index.js';
-import { goIn } from '../../../support/go.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { ensureJars, JAVA_OPTIONS } from '../../../support/maven.js';
 import { test } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';
 import { agentHost } from '../../http/hosts.js';
+import { buildGo, generate, here, java } from './generate.js';
 
 ignoreStalls();
 
@@ -21,23 +20,9 @@ ignoreStalls();
 type Program = (...args: string[]) => Promise<string>;
 
 const run = promisify(execFile);
-const here = (file: string): string => fileURLToPath(new URL(file, import.meta.url));
-
-async function java(classPath: string, ...args: string[]): Promise<string> {
-  return (await run('java', [...JAVA_OPTIONS, '-cp', classPath, ...args])).stdout;
-}
-
-async function generate(language: string, document: object, folder: string): Promise<void> {
-  const input = join(folder, 'openapi.json');
-  await writeFile(input, JSON.stringify(document));
-  const jars = join(await ensureJars('openapi-generator', here('pom.xml')), '*');
-  await java(jars, 'org.openapitools.codegen.OpenAPIGenerator', 'generate', '-i', input, '-g', language, '-o', folder);
-}
 
 async function compileGo(folder: string): Promise<Program> {
-  await cp(here('main.go'), join(folder, 'cmd', 'main.go'));
-  const program = join(folder, 'program');
-  await goIn(folder)('build', '-buildvcs=false', '-o', program, './cmd');
+  const program = await buildGo('main.go', folder);
   return async (...args) => (await run(program, args)).stdout;
 }
 
