@@ -10,8 +10,10 @@ const MAX_WAIT_MINUTES = 10;
 /** These compare CPU times, and their two sides alternate, so other work affects both alike. */
 const CPU_RATIOS: readonly Part[] = ['cpu', 'import'];
 
-/** Round trips are counted, not timed. */
-export const needsIdleMachine = (part: Part): boolean => !CPU_RATIOS.includes(part) && part !== 'round-trips';
+/** These count, and time nothing. */
+const COUNTS: readonly Part[] = ['once-requests', 'round-trips'];
+
+export const needsIdleMachine = (part: Part): boolean => !CPU_RATIOS.includes(part) && !COUNTS.includes(part);
 
 interface Machine {
   readonly cores: number;

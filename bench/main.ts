@@ -5,7 +5,7 @@
  * `redis-server`, nginx, PostgreSQL, and micromamba or conda. The first run downloads and builds the compared systems.
  * A run that saves first waits until the load average is at most a quarter of the cores, and fails if that takes ten
  * minutes. The parts `cpu` and `import` do not wait, because they compare the CPU times of two sides that alternate
- * under the same load. Neither does `round-trips`, which only counts.
+ * under the same load. Neither do `once-requests` and `round-trips`, which only count.
  *
  * The failovers, idle requests and lost replies use DynamoDB Local. All other parts use dynoxide, which is faster.
  */
@@ -21,6 +21,7 @@ import { needsIdleMachine, untilIdle } from './idle.js';
 import { imports } from './imports.js';
 import { locks } from './locks/locks.js';
 import { once } from './once/once.js';
+import { onceRequests } from './once/requests.js';
 import { type Options, PARTS, type Part, readOptions } from './options.js';
 import { postgres } from './postgres.js';
 import { postgresRaise } from './postgres-raise.js';
@@ -45,6 +46,7 @@ const MEASURE: { readonly [Name in Part]: (options: Options) => Promise<Parts[Na
   import: imports,
   locks,
   once,
+  'once-requests': onceRequests,
   python,
   postgres,
   'postgres-raise': postgresRaise,

@@ -14,6 +14,7 @@ export const PARTS = [
   'import',
   'locks',
   'once',
+  'once-requests',
   'python',
   'postgres',
   'postgres-raise',

@@ -3,7 +3,7 @@ import { etcdTable } from './etcd/report.js';
 import { forwardTable } from './forward/report.js';
 import { groupCommitTable } from './group-commit/report.js';
 import { locksTable } from './locks/report.js';
-import { onceTable } from './once/report.js';
+import { onceRequestsTable, onceTable } from './once/report.js';
 import { PARTS, type Part } from './options.js';
 import { registryTable } from './registry/report.js';
 import type { Parts, PerSystem, Results, TargetRow, ZooKeeperServer } from './results.js';
@@ -28,6 +28,7 @@ export function tables(results: Results): string {
     import: results.import && importTable(results.import),
     locks: locks && locksTable(locks),
     once: results.once && onceTable(results.once),
+    'once-requests': results['once-requests'] && onceRequestsTable(results['once-requests']),
     python: results.python && pythonTable(results.python),
     postgres: results.postgres && postgresTable(results.postgres),
     'postgres-raise': results['postgres-raise'] && postgresRaiseTable(results['postgres-raise']),

@@ -5,7 +5,7 @@ import type { Crash, LostReply, Traffic } from './failovers.js';
 import type { ForwardResults } from './forward/results.js';
 import type { GroupCommitRow } from './group-commit/report.js';
 import type { BesideLockClient } from './locks/report.js';
-import type { OnceRow, System } from './once/report.js';
+import type { OnceRequests, OnceRow, System } from './once/report.js';
 import type { BesideRegistries } from './registry/report.js';
 import type { RoundTripRow } from './round-trips/report.js';
 import type { Setting } from './setup.js';
@@ -68,6 +68,7 @@ export interface Parts {
   readonly import: readonly { readonly module: string; readonly cpuMs: readonly number[] }[];
   readonly locks: BesideLockClient;
   readonly once: Record<System, OnceRow>;
+  readonly 'once-requests': OnceRequests;
   /** The client's CPU time for one lock, in each round. */
   readonly python: { readonly version: string; readonly urlMs: number[]; readonly invokeMs: number[] };
   /** Transactions a second, in each round. */

@@ -22,6 +22,7 @@ const SUBJECTS: Readonly<Record<Part, readonly string[]>> = {
   import: [...LOCKS, 'lib/base/', 'scripts/build/'],
   locks: [...LOCKS, 'lib/http/api/'],
   once: LOCKS,
+  'once-requests': [...LOCKS, 'lib/http/api/', 'clients/python/src/'],
   python: ['clients/python/src/'],
   postgres: ['lib/postgres/'],
   'postgres-raise': ['lib/postgres/'],

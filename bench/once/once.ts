@@ -1,7 +1,7 @@
 /** A `Once` beside the idempotency of Powertools for AWS Lambda, on one engine. */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once as nextEvent } from 'node:events';
-import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
+import { CreateTableCommand, type DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { createTable } from '../../lib/dynamo/table.js';
 import { engineClient, engineEnv, startEngine } from '../../lib/local/engine/engine.js';
 import { endWithParent } from '../../lib/local/process/end-with-parent.js';
@@ -25,15 +25,7 @@ export async function once(options: Options): Promise<Record<System, OnceRow>> {
     return child;
   };
   try {
-    await createTable({ client, tableName: TABLES.tenure, stream: false });
-    await client.send(
-      new CreateTableCommand({
-        TableName: TABLES.powertools,
-        KeySchema: [{ AttributeName: 'id', KeyType: 'HASH' }],
-        AttributeDefinitions: [{ AttributeName: 'id', AttributeType: 'S' }],
-        BillingMode: 'PAY_PER_REQUEST',
-      }),
-    );
+    await createTables(client);
     const rowOf = (system: System): Promise<OnceRow> =>
       measure(
         Array.from({ length: PROCESSES }, () => start(system)),
@@ -43,6 +35,18 @@ export async function once(options: Options): Promise<Record<System, OnceRow>> {
   } finally {
     await engine.stop();
   }
+}
+
+export async function createTables(client: DynamoDBClient): Promise<void> {
+  await createTable({ client, tableName: TABLES.tenure, stream: false });
+  await client.send(
+    new CreateTableCommand({
+      TableName: TABLES.powertools,
+      KeySchema: [{ AttributeName: 'id', KeyType: 'HASH' }],
+      AttributeDefinitions: [{ AttributeName: 'id', AttributeType: 'S' }],
+      BillingMode: 'PAY_PER_REQUEST',
+    }),
+  );
 }
 
 async function ask<T>(child: ChildProcess, command: Command): Promise<T> {

@@ -1,4 +1,4 @@
-/** The messages and the table of the benchmark of a `Once`. */
+/** The messages and the tables of the benchmarks of a `Once`. */
 import type { Spread } from '../statistics.js';
 import { ms, type Section, table, whole } from '../table.js';
 
@@ -58,5 +58,53 @@ export function onceTable({ tenure, powertools }: Record<System, OnceRow>): Sect
         row(`bytes of heap for each key after the first ${whole(tenure.keys)}`, ({ bytesPerKey }) => ms(bytesPerKey)),
       ],
     ),
+  ];
+}
+
+/** The requests of one call, and those that the table received for it. */
+export interface Sent {
+  readonly requests: number;
+  readonly reads: number;
+  readonly writes: number;
+}
+
+/** How several calls for one key have ended. */
+export interface Calls {
+  readonly calls: number;
+  readonly results: number;
+  readonly runs: number;
+}
+
+export interface PythonRow {
+  readonly first: Sent;
+  readonly later: Sent;
+  readonly together: Calls;
+}
+
+export interface OnceRequests extends Record<System, PythonRow> {
+  /** The most that were open at one time. */
+  readonly sockets: { readonly keys: number; readonly once: number; readonly mutex: number };
+}
+
+export function onceRequestsTable({ tenure, powertools, sockets }: OnceRequests): Section {
+  const sent = ({ requests, reads, writes }: Sent): string => `${requests} / ${reads} / ${writes}`;
+  const row = (title: string, cell: (one: PythonRow) => string): string[] => [title, cell(tenure), cell(powertools)];
+  return [
+    'Requests and sockets of a `Once`',
+    "Proxies count the requests of Python's decorators. Tenure's requests go to an agent, and those of Powertools go " +
+      'to the table. The duplicates are threads of one process, and all of them arrive during the work.',
+    table(
+      ['', '`@once`', "Powertools' `@idempotent`"],
+      [
+        row("a first call: requests / the table's reads / writes", ({ first }) => sent(first)),
+        row('a later duplicate: the same', ({ later }) => sent(later)),
+        row(
+          `${tenure.together.calls} duplicates at once: results / runs of the work`,
+          ({ together }) => `${together.results} / ${together.runs}`,
+        ),
+      ],
+    ),
+    `A Node process that uses ${whole(sockets.keys)} keys at once has at most ${sockets.once} sockets open with a ` +
+      `\`Once\`, and ${sockets.mutex} with a \`Mutex\`. The work does nothing, and no lease is renewed.`,
   ];
 }

@@ -22,5 +22,5 @@ test('it gives up on a machine that stays busy', async () => {
 });
 
 test('only the ratios of CPU times and the counts may be saved on a busy machine', () => {
-  expect(PARTS.filter((part) => !needsIdleMachine(part))).toEqual(['cpu', 'import', 'round-trips']);
+  expect(PARTS.filter((part) => !needsIdleMachine(part))).toEqual(['cpu', 'import', 'once-requests', 'round-trips']);
 });

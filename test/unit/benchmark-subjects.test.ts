@@ -9,7 +9,7 @@ test.each([
   ['lib/postgres/index.ts', ['postgres', 'postgres-raise']],
   ['lib/cells/etcd/protocol.ts', ['etcd']],
   ['lib/log/log.ts', ['zookeeper', 'etcd', 'registry']],
-  ['lib/recipes/mutex.ts', ['import', 'locks', 'once', 'round-trips']],
+  ['lib/recipes/mutex.ts', ['import', 'locks', 'once', 'once-requests', 'round-trips']],
 ])('after a change to %s, --since measures %j', (file, parts) => {
   expect(partsAfter(file)).toEqual(parts);
 });
