@@ -1,14 +1,14 @@
 #!/bin/sh
-# Runs a command while leading an election, by Tenure's HTTP lease API. Needs curl and Linux (/proc/uptime); no jq.
+# Runs a command while leading an election, by Tenure's HTTP lease API. Needs curl, setsid and Linux; no jq.
 #
 #   lease.sh http://127.0.0.1:7654 billing worker-1 ./charge-invoices.sh
 #
 # It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
-# the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command gets
-# TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
+# the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command's
+# process group gets TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
 # TENURE_FENCE is an item for TransactWriteItems, as JSON. Send such transactions one at a time, and repeat one that only
 # TransactionConflict has cancelled. The lease API's transient errors are reported, and retried with a backoff.
-# If this script is killed (kill -9), its command keeps running, so a fence must stop its writes.
+# Processes that the command leaves in its group are stopped in the same way. If this script is killed, so is that group.
 #
 # LEASE_MS (default 10000). TENURE_TOKEN: the agent's token; of an agent on this machine it is read from the agent's own file, or
 # from TENURE_AGENT_TOKEN_FILE. SIGN=aws: signs the requests for a function URL in AWS_REGION (curl 7.75 or later), with the keys in
@@ -19,6 +19,7 @@ base=${1%/}/elections/$2 id=$3
 shift 3
 case $id in *[!A-Za-z0-9._-]*) echo "lease.sh: the id must be letters, digits, '.', '_', '-', but is '$id'" >&2; exit 64 ;; esac
 [ -r /proc/uptime ] || { echo "lease.sh: it needs Linux, for /proc/uptime. Elsewhere, use the Python client" >&2; exit 69; }
+command -v setsid >/dev/null || { echo "lease.sh: it needs setsid, to stop all of the command's processes. Install util-linux" >&2; exit 69; }
 # The lines of a curl configuration that signs requests. Call it in a subshell, which keeps the keys from the command.
 aws_signing() {
   [ -n "${AWS_REGION:-}" ] || { echo "lease.sh: SIGN=aws needs AWS_REGION, the Region of the function URL" >&2; exit 1; }
@@ -190,19 +191,30 @@ done
 
 echo "lease.sh: $id leads term $term" >&2
 # Before the command starts, or a signal in between would leave it running without a lease.
-trap 'why=${why:-stopped}' TERM INT
-TENURE_TERM=$term TENURE_ATTEMPT=$attempt TENURE_FENCE=$fence "$@" &
+trap 'why=${why:-stopped}' TERM INT HUP
+# The command gets a process group of its own. In the background, it would get no input unless that is passed on.
+{ TENURE_TERM=$term TENURE_ATTEMPT=$attempt TENURE_FENCE=$fence setsid "$@" <&5 5<&- & } 5<&0
 command=$!
+# shellcheck disable=SC2016
+setsid sh -c 'while kill -0 "$1"; do sleep 0.2; done; kill -KILL "-$2"' guard $$ "$command" >/dev/null 2>&1 &
+guard=$!
+# The group exists only once setsid has run.
+signal() { kill "-$1" "-$command" 2>/dev/null || kill "-$1" "$command" 2>/dev/null; }
+# A zombie does no work, and may never be reaped in a container.
+has_leftovers() { grep -qs "^[0-9]* (.*) [^Z] [0-9]* $command " /proc/[0-9]*/stat; }
 next_mono=$((stamp_mono + renew_ms))
-asked=
-while kill -0 "$command" 2>/dev/null; do
+asked= exited=
+while :; do
+  kill -0 "$command" 2>/dev/null || exited=yes
+  [ -z "$exited" ] || has_leftovers || break
   elapsed
   if [ -z "$why" ] && [ "$age" -ge $((hold_ms - step_down_ms)) ]; then why=expired; fi
-  if [ -n "$why" ] && [ -z "$asked" ]; then
-    kill -TERM "$command" 2>/dev/null
+  if [ -n "$why$exited" ] && [ -z "$asked" ]; then
+    signal TERM
     asked=$mono
   fi
-  if [ "$age" -ge "$hold_ms" ]; then kill -KILL "$command" 2>/dev/null; fi
+  if [ "$age" -ge "$hold_ms" ]; then signal KILL; fi
+  if [ -n "$exited" ] && [ $((mono - asked)) -ge $drain_ms ]; then signal KILL; fi
   case $why in
     '') renews=yes ;;
     stopped | yielded) [ $((mono - ${asked:-$mono})) -lt $drain_ms ] && renews=yes || renews= ;;
@@ -219,6 +231,7 @@ while kill -0 "$command" 2>/dev/null; do
 done
 wait "$command"
 result=$?
+kill -KILL "$guard" 2>/dev/null
 resign
 echo "lease.sh: term $term is over: ${why:-the command has ended}" >&2
 [ -z "$why" ] || [ "$why" = stopped ] || exit 75

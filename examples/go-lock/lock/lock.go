@@ -34,17 +34,21 @@ const (
 	maxObservations = 10_000
 )
 
-// ErrLost is wrapped by the cause of the work's context if the lock expires or is taken away.
+// ErrLost is wrapped by the error of Run, and by the cause of the work's context, if the lock expires or is taken away.
 var ErrLost = errors.New("lock lost")
 
-var errTakenAway = fmt.Errorf("%w: the lock was taken away", ErrLost)
+var (
+	errTakenAway = fmt.Errorf("%w: the lock was taken away", ErrLost)
+	errExpired   = fmt.Errorf("%w: the lock has expired", ErrLost)
+)
 
 // A Mutex names a lock. Goroutines can share one, and it is not reentrant.
 type Mutex struct {
 	Config  aws.Config    // the credentials and Region that sign the requests
 	URL     string        // the function URL
 	Name    string        // the lock's name
-	Key     string        // each key has a lock of its own; if empty, all callers of the name share one
+	Key     string        // each key has a lock of its own
+	NoKey   bool          // in place of Key: all callers of the name share one lock
 	ID      string        // optional: the holder's name, which operators see
 	MaxWait time.Duration // optional: limits the wait, but not the work
 }
@@ -55,9 +59,14 @@ type Mutex struct {
 // It first finishes its requests: that takes about 6 s if the API is silent, and at most about 15 s. Even a free lock
 // needs two round trips, so allow for those.
 // The work's context ends with ctx, or when the lock is lost. The lock is renewed until the work has returned.
+// If it was lost before then, Run returns ErrLost even if the work has succeeded. Fenced writes that succeeded stay valid.
 func (m Mutex) Run(ctx context.Context, work func(ctx context.Context, fence types.TransactWriteItem) error) error {
 	if !strings.HasPrefix(m.URL, "http") || m.Name == "" || m.Config.Credentials == nil {
 		return fmt.Errorf("a Mutex needs a Config with credentials, a URL (got %q) and a Name (got %q)", m.URL, m.Name)
+	}
+	// An empty key is usually a missing id, whose work would run beside the holder of the real key.
+	if m.NoKey != (m.Key == "") {
+		return fmt.Errorf("a Mutex needs either a Key (got %q) or NoKey (got %t)", m.Key, m.NoKey)
 	}
 	if err := ctx.Err(); err != nil {
 		return err
@@ -79,11 +88,17 @@ func (m Mutex) Run(ctx context.Context, work func(ctx context.Context, fence typ
 	defer cancelWork(nil)
 	returned := make(chan struct{})
 	go l.renew(detached, returned, cancelWork)
-	defer func() { returned <- struct{}{} }() // waits for a heartbeat in flight
+	stopRenewing := sync.OnceFunc(func() { returned <- struct{}{} }) // waits for a heartbeat in flight
+	defer stopRenewing()
 	if err := work(working, fence); err != nil {
 		return errors.Join(context.Cause(working), err)
 	}
-	return nil
+	returnedAt := time.Now()
+	stopRenewing()
+	if l.loss == nil && until(l.stopAt)+time.Since(returnedAt) <= 0 {
+		return errExpired
+	}
+	return l.loss
 }
 
 // Transact repeats a transaction that only conflicts have cancelled, which the SDK does not do.
@@ -119,6 +134,7 @@ type lease struct {
 	attempt         string
 	term, beat      int64
 	renewAt, stopAt time.Time
+	loss            error // why the work was cancelled
 }
 
 // renew sends heartbeats until the work has returned.
@@ -130,12 +146,15 @@ func (l *lease) renew(ctx context.Context, returned <-chan struct{}, cancelWork 
 		case <-time.After(poll):
 		}
 		if until(l.stopAt) <= 0 {
-			cancelWork(fmt.Errorf("%w: the lock has expired", ErrLost))
+			l.loss = cmp.Or(l.loss, errExpired)
 		} else if until(l.renewAt) <= 0 {
 			r, err := l.heartbeat(ctx, min(requestTimeout, until(l.stopAt)))
 			if r.Yields || r.Code == "LeadershipLost" {
-				cancelWork(errors.Join(errTakenAway, err))
+				l.loss = cmp.Or(l.loss, errors.Join(errTakenAway, err))
 			}
+		}
+		if l.loss != nil {
+			cancelWork(l.loss)
 		}
 	}
 }

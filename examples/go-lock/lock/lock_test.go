@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -43,6 +45,49 @@ func TestAWaitContinuesTheObservationOfItsOwnKey(t *testing.T) {
 		for len(versions) > 0 {
 			<-versions
 		}
+	}
+}
+
+// granting grants the lock at once, and answers every heartbeat after the first with this status and body.
+func granting(t *testing.T, status int, body string) string {
+	var beats atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/heartbeat") && beats.Add(1) > 1 {
+			w.WriteHeader(status)
+			fmt.Fprint(w, body)
+			return
+		}
+		fence := `{"ConditionCheck": {"Key": {}, "ExpressionAttributeValues": {}}}`
+		fmt.Fprintf(w, `{"term": 1, "holdMs": 600000, "renewMs": 1, "fence": %s}`, fence)
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func TestAnEmptyKeyIsRefusedUnlessTheLockHasNone(t *testing.T) {
+	url := granting(t, http.StatusOK, `{"holdMs": 600000}`)
+	for _, noKey := range []bool{false, true} {
+		hasRun := false
+		mutex := Mutex{Config: testConfig, URL: url, Name: "orders", NoKey: noKey}
+		err := mutex.Run(t.Context(), func(context.Context, types.TransactWriteItem) error {
+			hasRun = true
+			return nil
+		})
+		if hasRun != noKey || (err == nil) != noKey {
+			t.Errorf("with NoKey %t, the work ran: %t, and Run returned %v", noKey, hasRun, err)
+		}
+	}
+}
+
+func TestWorkThatSucceedsAfterALossGetsErrLost(t *testing.T) {
+	url := granting(t, http.StatusConflict, `{"code": "LeadershipLost"}`)
+	mutex := Mutex{Config: testConfig, URL: url, Name: "orders", Key: "a"}
+	err := mutex.Run(t.Context(), func(ctx context.Context, _ types.TransactWriteItem) error {
+		<-ctx.Done()
+		return nil
+	})
+	if !errors.Is(err, ErrLost) {
+		t.Errorf("got %v, want ErrLost", err)
 	}
 }
 

@@ -1,5 +1,7 @@
 /** The example clients against a real agent: failover, hand-over, and fencing after a pause. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect } from 'vitest';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
@@ -100,6 +102,31 @@ with Lease(*sys.argv[1:]).acquire() as term:
 });
 
 describe.concurrent('lease.sh', () => {
+  /** A script whose program outlasts it, and says when it gets SIGTERM. */
+  const NESTED = `sh -c 'trap "sleep 0.5; echo program stopped; exit" TERM; echo program $$ works; while :; do sleep 0.1; done'; :`;
+
+  test("ends a script's program before it gives up the lease", async ({ scene }) => {
+    const a = run(scene, file('lease.sh'), [(await agentHost(scene)).url, scene.name, 'a', 'sh', '-c', NESTED]);
+    await a.waitFor('works');
+    a.child.kill('SIGTERM');
+    await a.ended;
+    expect(a.output).toMatch(/program stopped.*is over/s);
+  });
+
+  test('takes its command with it when it is killed', async ({ scene }) => {
+    const a = run(scene, file('lease.sh'), [(await agentHost(scene)).url, scene.name, 'a', 'sh', '-c', NESTED]);
+    await a.waitFor('works');
+    const stat = `/proc/${/program (\d+)/.exec(a.output)![1]}/stat`;
+    a.child.kill('SIGKILL');
+    await until('its end', async () => / Z /.test(await readFile(stat, 'utf8').catch(() => ' Z ')));
+  });
+
+  test('passes its input on, and keeps the exit code of a command that leaves a process', async ({ scene }) => {
+    const line = `printf 'a\\nb\\n' | "$0" "$@" sh -c 'sleep 600 & echo "$(wc -l) lines"; exit 3'`;
+    const a = run(scene, 'sh', ['-c', line, file('lease.sh'), (await agentHost(scene)).url, scene.name, 'a']);
+    expect([await a.ended, a.output]).toEqual([3, expect.stringContaining('2 lines')]);
+  });
+
   const lease = (scene: Scene, url: string, id: string, script: string) =>
     run(scene, file('lease.sh'), [url, scene.name, id, 'sh', '-c', script]);
   const LOOP = 'trap "echo stopped; exit 0" TERM; echo "began $TENURE_TERM"; while :; do sleep 0.1; done';
