@@ -1,7 +1,6 @@
 """`Once` against a real agent. The routes' own rules are tested in their simulation."""
 
 import asyncio
-import json
 import logging
 import os
 import threading
@@ -208,20 +207,22 @@ def test_many_coroutines_share_a_limited_number_of_requests() -> None:
     assert 1 < most[0] <= 16
 
 
-def test_no_try_starts_just_after_a_result_was_throttled() -> None:
-    events = []
-
-    def throttle(handler: Handler) -> None:
-        events.append("throttled")
-        throttled(handler)
-
-    api = front(lambda event: events.append(json.loads(event["body"])["key"]), finish=[throttle] * 3)
-    first = background(lambda: charge(api).run(lambda _: "paid", **NEVER))
-    until(lambda: events.count("throttled") == 2)
-    charge(api, f"{own_key()} next").run(lambda _: events.append("next has begun"), **NEVER)
-    first.join()
-    assert events.count("throttled") == 3
-    assert own_key() not in events[events.index("next has begun") :]
+@pytest.mark.parametrize(("held_up", "is_paused"), [(15, False), (16, True)])
+def test_only_many_throttled_starts_give_way_to_a_running_try(held_up: int, is_paused: bool) -> None:
+    began, go_on, faults = threading.Event(), threading.Event(), []
+    api = front(start=faults)
+    first = background(lambda: charge(api).run(lambda _: (began.set(), go_on.wait()), **NEVER))
+    began.wait()
+    traffic = charge(api)._call(False, None, None)._routes.traffic
+    faults.extend([throttled] * 10_000)
+    calls = [background(lambda n=n: charge(api, f"{own_key()} {n}").run(lambda _: 1, **NEVER)) for n in range(held_up)]
+    until(lambda: len(traffic.held_up) == held_up)
+    assert (traffic.pause_s() > 0) == is_paused
+    faults.clear()
+    go_on.set()
+    for call in (first, *calls):
+        call.join()
+    assert not traffic.held_up
 
 
 def test_a_cancellation_frees_an_unstarted_key_and_keeps_a_finished_result() -> None:

@@ -65,8 +65,8 @@ export function countdownOf(clock: Clock, invocation: InvocationContext): () => 
 export const outOfTimeError = (title: string): TenureError =>
   new TenureError(
     'Busy',
-    `This invocation has too little time left to wait for ${title}, whose last try may still run, or may have crashed. ` +
-      'This call has not run its work.',
+    `This invocation has too little time left to wait for ${title}. Another try may still run or have crashed, or ` +
+      'the table is slow. This call has not run its work.',
   );
 
 /** For a call without a context. In a function with a short timeout, every redelivery could otherwise die in silence. */

@@ -1,6 +1,7 @@
 /**
  * The periodic check behind `OnceAlarms`. A runner's clock can be wrong, so it tells a crash from running work by
- * watching each lease from one check to the next. Only its first check has to compare two clocks.
+ * watching each lease from one check to the next. Only its first check has to compare two clocks. A try counts only
+ * if the previous check has seen it too, or a busy name's ordinary retries would keep the alarm on.
  */
 import type { TenureError } from '../../base/errors.js';
 import { MAX_LEASE_MS } from '../../lease/timing.js';
@@ -15,7 +16,8 @@ export interface BlockedKeys {
 
 /** One version of a lease. */
 interface Sighting {
-  readonly version: string;
+  readonly term: number;
+  readonly beat: number;
   /** When the runner counts as dead if the version is still the same, by this process's clock. */
   readonly deadAt: number;
 }
@@ -33,7 +35,7 @@ export class OutcomeCheck {
       const now = this.table.tableTime();
       const sighting = this.#sightingOf(one, now);
       sightings.set(one.found.key, sighting);
-      if (one.lease.holder === undefined || now >= sighting.deadAt) unknown.push({ ...one.found, state: 'unknown' });
+      if (now >= sighting.deadAt) unknown.push({ ...one.found, state: 'unknown' });
       if (unknown.length + malformed.length >= MAX_COUNTED_KEYS) break;
     }
     this.#sightings = sightings;
@@ -41,11 +43,13 @@ export class OutcomeCheck {
   }
 
   #sightingOf({ found, lease }: UnfinishedKey, now: number): Sighting {
-    const version = `${lease.term} ${lease.beat}`;
+    const { term, beat, holder, leaseMs } = lease;
     const earlier = this.#sightings?.get(found.key);
-    if (earlier?.version === version) return earlier;
-    // Without this, the alarm would clear whenever Lambda replaces the process.
-    if (this.#sightings === undefined && found.state === 'unknown') return { version, deadAt: now };
-    return { version, deadAt: now + Math.min(lease.leaseMs, MAX_LEASE_MS) };
+    // The first check trusts the clocks, or the alarm would clear whenever Lambda replaces the process.
+    const isKnown =
+      this.#sightings === undefined ? found.state === 'unknown' : earlier?.term === term && holder === undefined;
+    if (isKnown) return { term, beat, deadAt: now };
+    if (earlier?.term === term && earlier.beat === beat) return earlier;
+    return { term, beat, deadAt: now + Math.min(leaseMs, MAX_LEASE_MS) };
   }
 }

@@ -2,8 +2,9 @@
  * Keeps a process's new starts from taking the write capacity that its running tries need. A start that is refused only
  * waits, but a try that cannot renew its lease or store its result leaves an unknown outcome.
  *
- * After a throttled write, starts pause while tries are running, and the other writes go on. The starts then use the
- * capacity that those have left over.
+ * While many starts are held up by throttling, each throttled write pauses all starts, and the other writes go on. The
+ * starts then use the capacity that those have left over. A few starts crowd nothing out, and are never paused: in a
+ * function, work that starts late is killed by the timeout.
  */
 import { type Clock, sleep } from '../../base/clock.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';
@@ -14,9 +15,14 @@ import { Latch, type ReadonlyLatch } from '../../base/latch.js';
  */
 const PAUSE_MS = { outcome: 1_000, lease: 4_000 } as const;
 
+/** So many starts must be held up at the same time. */
+const OVERLOAD = 16;
+
 export type WriteKind = keyof typeof PAUSE_MS;
 
 export class StartPacer {
+  /** The starts that were throttled, and are still trying. */
+  readonly heldUp = new Set<object>();
   #running = 0;
   /** Set when the last running try ends. */
   #idle = new Latch();
@@ -48,7 +54,8 @@ export class StartPacer {
   }
 
   #pauseMs(): number {
-    return this.#running === 0 ? 0 : Math.ceil(this.#pausedUntil - this.clock.now().mono);
+    const isOverloaded = this.#running > 0 && this.heldUp.size >= OVERLOAD;
+    return isOverloaded ? Math.ceil(this.#pausedUntil - this.clock.now().mono) : 0;
   }
 }
 

@@ -66,6 +66,10 @@ describe.concurrent('once run', () => {
         expect.stringContaining('resolve'),
       ]);
       expect(await onceOf(scene, 'v1', scene.name).status()).toMatchObject({ state: 'done', lacksResult: true });
+      expect(await run(cli, scene, '--never-repeat', script, '--store-output').ended).toMatchObject({
+        code: 5,
+        out: '',
+      });
     },
   );
 

@@ -159,7 +159,7 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
     number: 2504,
     name: 'starts do not give way to running tries',
     breaks: 'load leaves no outcome unknown',
-    patches: [at('lib/recipes/once/pacing.ts')('return this.#running === 0', 'return true')],
+    patches: [at('lib/recipes/once/pacing.ts')('this.#running > 0', 'false')],
     by: load('keys at once'),
   },
   {
@@ -252,5 +252,12 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
     breaks: 'no input is rounded',
     patches: [at('lib/recipes/once/json.ts')('if (isExact) return', 'return')],
     by: route('a float would round'),
+  },
+  {
+    number: 2518,
+    name: 'one throttled write pauses all starts',
+    breaks: 'a few starts are not paused',
+    patches: [at('lib/recipes/once/pacing.ts')('this.heldUp.size >= OVERLOAD', 'true')],
+    by: load('one throttled start among ten'),
   },
 ];

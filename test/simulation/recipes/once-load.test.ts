@@ -53,7 +53,7 @@ test.each([
   expect(ends.filter(({ status }) => status === 'rejected').length, 'load leaves no outcome unknown').toBe(0);
 });
 
-test('a result that the table throttles delays another key only until its lease is lost', async () => {
+test('a result that the table throttles does not delay another key', async () => {
   let isHot = false;
   const { sim, host } = scene(() => (key) => !(isHot && key.endsWith('hot')));
   const { once } = host();
@@ -62,7 +62,41 @@ test('a result that the table throttles delays another key only until its lease 
     .catch(() => {});
   await sim.pass(1_000);
   await sim.answer(once('other').run(() => 'paid', NEVER));
-  expect(sim.world.now).toBeLessThan(16_000);
+  expect(sim.world.now).toBeLessThan(1_200);
+});
+
+test('one throttled start among ten is not held back behind the others', async () => {
+  let writes = 0;
+  const { sim, host } = scene(() => () => ++writes !== 10);
+  const { once, clock } = host();
+  await sim.answer(
+    Promise.all(Array.from({ length: 10 }, (_, n) => once(`${n}`).run(() => sleep(clock, 2_000), NEVER))),
+  );
+  expect(sim.world.now, 'a few starts are not paused').toBeLessThan(2_600);
+});
+
+test("a call whose writes are throttled still gets a rival's result", async () => {
+  const { sim, host } = scene(() => () => false);
+  const waiting = host().once('a').run(expect.unreachable, NEVER);
+  await sim.pass(1_000);
+  await sim.answer(new Once({ ...OPTIONS, key: 'a' }, sim.start().effects).run(() => 'paid', NEVER));
+  expect([await sim.answer(waiting), sim.world.now < 15_000]).toEqual(['paid', true]);
+});
+
+test('an operator who waits out a lease outlasts a few seconds of throttling', async () => {
+  const { sim, host } = scene(
+    ({ world }) =>
+      () =>
+        world.now > 15_000,
+  );
+  const runner = sim.start();
+  void new Once({ ...OPTIONS, key: 'a' }, runner.effects).run(() => new Promise(() => {}), NEVER);
+  await sim.pass(1_000);
+  runner.machine.alive = false;
+  await sim.pass(11_000);
+  const once = host().once('a');
+  const { token } = (await sim.answer(once.status()))!;
+  expect(await sim.answer(once.resolve({ token }, 'paid'))).toBe(true);
 });
 
 test('a wait that is cancelled while writes are throttled ends within a second, and leaves the key free', async () => {

@@ -11,6 +11,7 @@ from typing import Any
 
 MAX_STARTS = 16  # requests in flight
 MAX_OUTCOMES = 32
+OVERLOAD = 16  # starts that are held up at the same time
 PAUSE_S = 1
 LONG_PAUSE_S = 4  # outlasts a round of heartbeats, which shows how much the running tries need
 
@@ -51,13 +52,15 @@ class _RequestQueue:
 class _Traffic:
     """The requests to one API. Heartbeats and outcomes have a queue of their own, so they never wait for starts.
 
-    After a request has been throttled or has failed, new starts pause, and leave the capacity to the running tries.
+    While many starts are held up by failures, each failure pauses all starts, which leaves the capacity to the running
+    tries. A few starts are never paused: in a function, work that starts late is killed by the timeout.
     """
 
     def __init__(self) -> None:
         self.starts = _RequestQueue(MAX_STARTS)
         self.outcomes = _RequestQueue(MAX_OUTCOMES)
         self.running: set[object] = set()
+        self.held_up: set[object] = set()
         self._paused_until = -math.inf
 
     def note_failure(self, is_refused_lease: bool) -> None:
@@ -66,7 +69,8 @@ class _Traffic:
 
     def pause_s(self) -> float:
         """For how long no try may start, unless the running ones end sooner."""
-        return max(0, self._paused_until - time.monotonic()) if self.running else 0
+        is_overloaded = self.running and len(self.held_up) >= OVERLOAD
+        return max(0, self._paused_until - time.monotonic()) if is_overloaded else 0
 
 
 class _Waiters:

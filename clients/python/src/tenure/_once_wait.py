@@ -21,6 +21,7 @@ from ._watch import _watch_of
 
 WAIT_FRACTION = 0.75  # of an invocation's remaining time
 EXPLAIN_AFTER_S = 1  # Lambda's default timeout is 3 s
+BACK_OFF_AFTER_S = 3
 MAX_BACKOFF_S = 20
 FOLLOW_S = 30  # a waiter that does not poll still asks this often, in case the poller's event loop has stopped
 
@@ -59,6 +60,7 @@ class _OnceWait:
             raise
         finally:
             self.waiters.leave(self)
+            self._routes.traffic.held_up.discard(self)
 
     async def _ask(self, wait: Wait) -> OnceLease | dict[str, Any] | None:
         """Returns None if the call must ask again at once."""
@@ -94,6 +96,7 @@ class _OnceWait:
         if isinstance(error, Problem) and error.code == "Held":
             self._watch.saw(error.body["version"])
             self._failure, self._holder, self._backoff.failures = None, error.body.get("holder"), 0
+            self._routes.traffic.held_up.discard(self)
             self._explain()
             polls, woken = self.waiters.join(self)
             poll_s = error.body["retryAfterMs"] / 1000 * random.SystemRandom().uniform(0.75, 1)
@@ -103,8 +106,10 @@ class _OnceWait:
             if self._backoff.failures == 0:
                 self._failing_since = time.monotonic()
             self._backoff.failed(error)
+            self._routes.traffic.held_up.add(self)
             # A refused start backs off further than other requests, so that those of other processes go first.
-            longest_s = min(time.monotonic() - self._failing_since, MAX_BACKOFF_S) if isinstance(error, Problem) else 0
+            overdue_s = max(0, time.monotonic() - self._failing_since - BACK_OFF_AFTER_S)
+            longest_s = min(overdue_s, MAX_BACKOFF_S) if isinstance(error, Problem) else 0
             await wait([], min(_pause_after(self._backoff) + random.SystemRandom().uniform(0, longest_s), left_s))
         else:
             raise error

@@ -23,7 +23,7 @@ interface ForgetFlags extends SettleFlags {
 const TOKEN = "the try's token, as shown by `tenure once status`";
 const WAITS = 'It waits out the lease of a crashed runner. Exits with 6 if a try is running, or has changed meanwhile.';
 /** Each key of a list may have to wait out a lease, so many wait together, and each reads seldom. */
-const KEYS_AT_ONCE = 1_000;
+const KEYS_AT_ONCE = 100;
 const LIST_POLL_MS = 5_000;
 
 export function registerOnceSettling(once: Command, toAction: ToAction): void {
