@@ -1,6 +1,7 @@
 /**
  * The health check: what counts as a failure, its timeout, that it runs in the background, and that it reports once.
  */
+
 import { describe, expect, test, vi } from 'vitest';
 import type { TenureError } from '../../../lib/base/errors.js';
 import { Latch } from '../../../lib/base/latch.js';
@@ -8,6 +9,7 @@ import type { Context } from '../../../lib/candidate/context.js';
 import { Emitter } from '../../../lib/candidate/events.js';
 import { Health } from '../../../lib/candidate/term/health.js';
 import type { HealthCheck } from '../../../lib/election/options.js';
+import { electionKeys } from '../../../lib/lease/key.js';
 import { manualClock } from '../../support/manual-clock.js';
 
 function setUp(check: HealthCheck['check'] | undefined) {
@@ -17,7 +19,13 @@ function setUp(check: HealthCheck['check'] | undefined) {
   emitter.on('error', (error) => errors.push(error));
   const healthCheck = check && { check, periodMs: 3_000, timeoutMs: 1_000 };
   const timings = { requestTimeoutMs: 1_500 };
-  const context = { election: 'billing', clock, emitter, healthCheck, timings } as Partial<Context> as Context;
+  const context = {
+    place: electionKeys('billing'),
+    clock,
+    emitter,
+    healthCheck,
+    timings,
+  } as Partial<Context> as Context;
   return { context, pass, timers, errors };
 }
 
