@@ -35,6 +35,10 @@ export const isNotice = (challenger: Pick<Challenger, 'rank'> | undefined): bool
 export const asksForRelease = (challenger: Challenger | undefined): boolean =>
   challenger?.stands === false && challenger.rank >= OPERATOR_RANK;
 
+/** Whether this is a relay or an operator's challenge by candidate `id`, to which the leader will hand over. */
+export const asksForHandOver = (challenger: Challenger | undefined, id: string): boolean =>
+  challenger?.stands === true && challenger.id === id && challenger.rank >= RELAY_RANK;
+
 /** After a failover, the new term is not challenged by priority until it has lasted this long. */
 const FAILBACK_DELAY_MS = 100_000;
 

@@ -11,7 +11,8 @@ import {
 } from '@aws-sdk/client-dynamodb-streams';
 import { type AnyClient, sendCommand } from '../dynamo/send.js';
 
-type Start = 'TRIM_HORIZON' | 'LATEST';
+/** Not every engine can start at a time. */
+type Start = 'TRIM_HORIZON' | 'LATEST' | Date;
 
 /** Reads one shard, page by page. */
 export class ShardReader {
@@ -55,7 +56,12 @@ export class ShardReader {
   }
 
   async #open(): Promise<string | undefined> {
-    const input = { StreamArn: this.arn, ShardId: this.id, ShardIteratorType: this.start };
+    const { start } = this;
+    const from =
+      start instanceof Date
+        ? { ShardIteratorType: 'AT_TIMESTAMP' as const, Timestamp: start }
+        : { ShardIteratorType: start };
+    const input = { StreamArn: this.arn, ShardId: this.id, ...from };
     const reply = await sendCommand(this.client, new GetShardIteratorCommand(input)).catch((error: unknown) => {
       if (!isTrimmed(error)) throw error;
     });

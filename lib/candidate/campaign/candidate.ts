@@ -223,7 +223,7 @@ export class Candidate {
     const startedAt = clock.now().mono;
     void this.acquisition.challenges.health.watch(term.stopped, () => {
       term.noteFailure();
-      void term.quit({ reason: 'resigned' });
+      void term.quit({ reason: 'resigned', noticeIfSlow: true });
     });
     term.stopped.onceSet(() => this.#setState('stepping down'));
     term.ended.onceSet(() => {

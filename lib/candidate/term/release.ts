@@ -32,6 +32,8 @@ export interface ReleaseRequest {
   readonly challenger?: Challenger | undefined;
   /** Stop and release when the next heartbeat is due, which is when standbys poll. */
   readonly timed?: boolean;
+  /** Stop at once, and give the standbys notice if the work is still stopping when they poll. */
+  readonly noticeIfSlow?: boolean;
   /** Lowers the election's `drainMs` for this stop. */
   readonly drainMs?: number | undefined;
   /** No heartbeat succeeded in time, so record the reason `expired`. */

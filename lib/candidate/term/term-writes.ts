@@ -131,12 +131,16 @@ export class TermWrites {
   /**
    * Tells the standbys that a release will replace the next heartbeat. The notice is stored as a challenge of the lowest
    * rank. It only makes standbys poll more often, so nothing waits for it, and its failure is ignored.
+   * @param refused the owner token of a refused challenge, which outranks the notice and is withdrawn first
    */
-  giveNotice(): void {
+  giveNotice(refused: string | undefined): void {
     const { context } = this;
     const { term, holder } = this.ownership;
     const challenger = { id: holder, attempt: context.random.id(), rank: NOTICE_RANK, why: 'closing', stands: false };
-    const send = (options: CallOptions) => context.store.challenge({ term, holder, challenger }, options);
+    const send = async (options: CallOptions) => {
+      if (refused !== undefined) await context.store.withdraw({ attempt: refused }, options);
+      return context.store.challenge({ term, holder, challenger }, options);
+    };
     sendRequest(context, 'notice', send, { until: this.#releasing }).catch(() => {});
   }
 

@@ -52,6 +52,8 @@ export class Term implements RenewalTarget {
   #drainMs: number;
   readonly #releaseNow = new Latch();
   readonly #evaluated = new Set<string>();
+  /** The owner token of the latest challenge, if it was refused. */
+  #refused: string | undefined;
   /** Created on first use: many work functions never read the signal. */
   #abort: AbortController | undefined;
   /** Runs the signal's listeners in the async context of the campaign, whoever ends the term. */
@@ -430,6 +432,7 @@ export class Term implements RenewalTarget {
     const { id, priority, yieldTo, emitter } = this.context;
     const yields = shouldYield(challenger, { id, priority, yieldTo });
     emitter.emit('challenged', { term: this.term, challenger: publicChallenger(challenger), yields });
+    this.#refused = yields ? undefined : challenger.attempt;
     if (!yields) return;
     if (this.#quit?.reason === 'yielded')
       this.#quit = { ...this.#quit, challenger }; // a later challenge corrects the first
@@ -437,12 +440,13 @@ export class Term implements RenewalTarget {
     else void this.quit({ reason: 'yielded', challenger, timed: !challenger.stands });
   }
 
-  async #stopAndRelease({ timed = false, reason }: ReleaseRequest): Promise<ReleaseResult> {
+  async #stopAndRelease({ timed = false, noticeIfSlow, reason }: ReleaseRequest): Promise<ReleaseResult> {
     // 1. Tell the work to stop: now, or when the standbys poll. Standbys that listen for datagrams are woken instead.
     if (timed && this.#started && !this.context.standbys.allListen) await this.#untilStandbysPoll(reason);
     this.#checkDeadline();
     const expiring = this.#phase.is('stopping');
     if (this.#phase.is('leading')) this.#drain(reason);
+    if (noticeIfSlow && !expiring && !this.context.standbys.allListen) void this.#giveNoticeIfSlow();
     // 2. Wait until it has stopped. If that takes longer than `drainMs`, the lease expires instead.
     if (this.#started) await anySet(this.#workEnded, this.ended);
     this.#checkDeadline();
@@ -459,13 +463,23 @@ export class Term implements RenewalTarget {
 
   /** Waits until the next heartbeat is due, and holds that heartbeat back. */
   async #untilStandbysPoll(reason: ReleaseRequest['reason']): Promise<void> {
+    // After a challenge, the record already shows that a release is coming.
+    if (reason === 'closed' && !this.stopped.isSet) this.#writes.giveNotice(this.#refused);
+    await this.#holdBackHeartbeat(this.#releaseNow, this.stopped);
+  }
+
+  /** Work that has stopped before the standbys poll needs no notice, and so costs no write. */
+  async #giveNoticeIfSlow(): Promise<void> {
+    await this.#holdBackHeartbeat(this.#renewalsEnded);
+    if (!this.#renewalsEnded.isSet) this.#writes.giveNotice(this.#refused);
+  }
+
+  /** Resolves when that heartbeat is due. Standbys that know of the release poll often once it is missing. */
+  async #holdBackHeartbeat(...unless: ReadonlyLatch[]): Promise<void> {
     const { clock, timings } = this.context;
     const { dueMono } = this.#renewals;
-    // After a challenge, the record already shows that a release is coming.
-    if (reason === 'closed' && !this.stopped.isSet) this.#writes.giveNotice();
-    // Standbys that know of the release poll often once the heartbeat is missing.
     this.#renewals.postpone(dueMono + timings.renewMs / 2);
-    await sleep(clock, dueMono - clock.now().mono, this.#releaseNow, this.stopped);
+    await sleep(clock, dueMono - clock.now().mono, ...unless);
   }
 
   /** Asks the work to stop, and keeps renewing until it has. */

@@ -17,8 +17,7 @@
  *
  * - Each standby may send an acquisition, so a failover among 50 standbys costs up to 51 writes. A leader that is
  *   killed after its notice costs each standby up to 82 requests.
- * - A challenge by priority that the leader has refused stays in the record, and blocks the notice. The standbys then
- *   poll as they do for a late heartbeat. Polling often after every challenge would break the bound on traffic.
+ * - A challenge that the leader has refused outranks the notice, so the leader withdraws it with one more write.
  * - A standby can start before an operator's `pause --no-interrupt` that is waiting.
  *
  * The Quint model needs no action for the notice. It is the model's write `challenge`, which changes neither the

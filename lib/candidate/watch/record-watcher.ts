@@ -10,7 +10,7 @@ import { wasAbandoned } from '../../base/hedge.js';
 import type { ReadonlyLatch } from '../../base/latch.js';
 import { backoffMs } from '../../base/retry.js';
 import { type LeaseRecord, sameVersion, type Version, versionKey } from '../../lease/record.js';
-import { asksForRelease, isNotice } from '../challenge-rules.js';
+import { asksForHandOver, asksForRelease, isNotice } from '../challenge-rules.js';
 import type { Context } from '../context.js';
 import { OutageWarning } from '../outage-warning.js';
 import { asTenureError, sendRequest } from '../request.js';
@@ -192,6 +192,9 @@ export class RecordWatcher {
     this.#observation = observation;
     if (isNewVersion) this.#wasAsked = asksForRelease(record?.challenger);
     if (this.#releaseDue?.term !== record?.term) this.#releaseDue = undefined;
+    // The reply to this heartbeat has shown the leader our challenge, so its work is stopping.
+    if (isNewVersion && asksForHandOver(record?.challenger, this.context.id))
+      this.#releaseDue ??= { term: record!.term, since: sent.mono };
     if (record?.holder === undefined) {
       this.#phase = undefined;
       const unchangedMs = at.mono - observation.since.mono;

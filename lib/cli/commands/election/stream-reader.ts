@@ -34,6 +34,8 @@ export interface ReadOptions {
   readonly hasEnough?: () => boolean;
   /** Selects the records. Default: all. */
   readonly keep?: (record: _Record) => boolean;
+  /** Where the read begins. Default: at the oldest record. */
+  readonly since?: Date | undefined;
   /** Ends the read, which then reports what it has reached. */
   readonly signal?: AbortSignal;
 }
@@ -72,7 +74,7 @@ export async function readRecords(
   const create = (settings: object) =>
     new DynamoDBStreamsClient({ requestHandler: idleLimitedAgents(), ...connection.streamsConfig, ...settings });
   const shards = new Shards(withPolicy(connection.track(reloadingClient(create)), COMMAND_POLICY), arn);
-  await shards.list();
+  await shards.list(options.since);
   const progress = new Progress(current, shards.createdAt);
   const read = new StreamRead(shards, progress, options);
   const closed = shards.unfinished.filter(({ isClosed }) => isClosed);

@@ -15,7 +15,7 @@ import { type IndexEntry, MAX_READ_BATCH, type TaskRecord } from './store.js';
 import { checkTaskKey } from './submission.js';
 
 const INDEX_PAGE = 1_000;
-const CONCURRENT_WRITES = 32;
+const CONCURRENT_REQUESTS = 32;
 /**
  * A transaction takes twice the write units of single writes. DynamoDB bills a cancelled one in full, so they are smaller
  * than it allows.
@@ -59,17 +59,18 @@ export class BulkCancellation implements Cancelled {
   async find(signal?: AbortSignal): Promise<void> {
     const { context, group } = this;
     const groups = new Set(group === undefined ? [] : [group]);
-    await mapInBatches(await laneNumbers(context), async (lane) => {
-      const keys = new Set<string>();
+    const keys = new Set<string>();
+    const list = async (lane: number) => {
       for (const entry of await this.#entriesOf(lane, signal)) {
         if (entry.group === undefined) keys.add(entry.due.key);
         else if (group === undefined) groups.add(entry.group);
       }
-      for (const batch of batchesOf(keys, MAX_READ_BATCH)) {
-        const tasks = await this.#read(batch, signal);
-        const wanted = tasks.filter((task) => !task.ordered && (group === undefined || task.group === group));
-        this.#unordered.push(...this.#targetsOf(wanted));
-      }
+    };
+    await mapInBatches(await laneNumbers(context), list, CONCURRENT_REQUESTS);
+    await mapInBatches([...batchesOf(keys, MAX_READ_BATCH)], async (batch) => {
+      const tasks = await this.#read(batch, signal);
+      const wanted = tasks.filter((task) => !task.ordered && (group === undefined || task.group === group));
+      this.#unordered.push(...this.#targetsOf(wanted));
     });
     await mapInBatches([...groups], (name) => this.#findInGroup(name, signal));
     if (this.#claimed.size > 0) await this.#findOrphans(signal);
@@ -82,7 +83,7 @@ export class BulkCancellation implements Cancelled {
     const run = async () => {
       for (const step of steps) await step();
     };
-    await settleAll(Array.from({ length: CONCURRENT_WRITES }, run));
+    await settleAll(Array.from({ length: CONCURRENT_REQUESTS }, run));
   }
 
   *#steps(signal: AbortSignal | undefined): Generator<() => Promise<void>> {
