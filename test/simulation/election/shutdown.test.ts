@@ -10,8 +10,8 @@ const ROUND_TRIP_MS = 10;
 const RENEW_MS = 3_000;
 const DISTANT = { landsAfterMs: ROUND_TRIP_MS / 2, answers: true, answersAfterMs: ROUND_TRIP_MS / 2 };
 
-function host(on: DirectedWorld, id: string, stopMs = 0) {
-  const node = on.node(id);
+function host(on: DirectedWorld, id: string, stopMs = 0, options = {}) {
+  const node = on.node(id, options);
   node.store.script = optional(() => DISTANT);
   const seen = { startedAt: Number.NaN, stoppedAt: Number.NaN, requests: [] as string[], challenges: 0 };
   node.election.on('request', ({ operation }) => seen.requests.push(operation));
@@ -29,9 +29,9 @@ function host(on: DirectedWorld, id: string, stopMs = 0) {
 }
 
 /** A leader, and a standby that has learned its heartbeats. Their requests count from now. */
-async function pair(stopMs: number, afterMs = 0) {
+async function pair(stopMs: number, afterMs = 0, options: { old?: object; next?: object } = {}) {
   const on = new DirectedWorld();
-  const [old, next] = [host(on, 'old', stopMs), host(on, 'next')];
+  const [old, next] = [host(on, 'old', stopMs, options.old), host(on, 'next', 0, options.next)];
   old.run();
   await on.until('the first leader', on.leads(old.node));
   next.run();
@@ -55,6 +55,27 @@ describe.each([100, 1_000, 2_300])('%i ms after a heartbeat', (afterMs) => {
       expect(await gapMs()).toSatisfy((ms) => ms > 0 && ms <= 5 * ROUND_TRIP_MS + stopMs / 8);
     },
   );
+
+  test('a close after a refused challenge leaves as little', async () => {
+    const { old, gapMs } = await pair(2_000, afterMs, { next: { priority: 5 } });
+    expect(old.seen.challenges).toBeGreaterThan(0);
+    void old.election.close();
+    expect(await gapMs()).toBeLessThanOrEqual(6 * ROUND_TRIP_MS + 2_000 / 7);
+  });
+
+  test.each([
+    [4_000, true],
+    [0, false],
+  ])('after a failed health check, a stop of %i ms is announced: %s', async (stopMs, isAnnounced) => {
+    let isHealthy = true;
+    const { old, gapMs } = await pair(stopMs, afterMs, {
+      old: { healthCheck: { check: () => isHealthy, periodMs: 100 } },
+    });
+    old.election.on('error', () => {});
+    isHealthy = false;
+    expect(await gapMs()).toBeLessThanOrEqual(isAnnounced ? 5 * ROUND_TRIP_MS + stopMs / 7 : RENEW_MS + 300);
+    expect(old.seen.requests.includes('notice')).toBe(isAnnounced);
+  });
 
   test("an operator's challenge leaves as little", async () => {
     const { on, gapMs } = await pair(500, afterMs);
