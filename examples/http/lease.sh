@@ -8,7 +8,8 @@
 # process group gets TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
 # TENURE_FENCE is an item for TransactWriteItems, as JSON. Send such transactions one at a time, and repeat one that only
 # TransactionConflict has cancelled. The lease API's transient errors are reported, and retried with a backoff.
-# Processes that the command leaves in its group are stopped in the same way. If this script is killed, so is that group.
+# Processes that the command leaves in its group get 25 s to end, and are then killed, which is a failure. If this script is
+# killed, so is that group. The command has no terminal, and Ctrl-Z has no effect.
 #
 # LEASE_MS (default 10000). TENURE_TOKEN: the agent's token; of an agent on this machine it is read from the agent's own file, or
 # from TENURE_AGENT_TOKEN_FILE. SIGN=aws: signs the requests for a function URL in AWS_REGION (curl 7.75 or later), with the keys in
@@ -20,6 +21,7 @@ shift 3
 case $id in *[!A-Za-z0-9._-]*) echo "lease.sh: the id must be letters, digits, '.', '_', '-', but is '$id'" >&2; exit 64 ;; esac
 [ -r /proc/uptime ] || { echo "lease.sh: it needs Linux, for /proc/uptime. Elsewhere, use the Python client" >&2; exit 69; }
 command -v setsid >/dev/null || { echo "lease.sh: it needs setsid, to stop all of the command's processes. Install util-linux" >&2; exit 69; }
+[ -e /proc/$$/fd/0 ] || exec </dev/null
 # The lines of a curl configuration that signs requests. Call it in a subshell, which keeps the keys from the command.
 aws_signing() {
   [ -n "${AWS_REGION:-}" ] || { echo "lease.sh: SIGN=aws needs AWS_REGION, the Region of the function URL" >&2; exit 1; }
@@ -198,23 +200,24 @@ command=$!
 # shellcheck disable=SC2016
 setsid sh -c 'while kill -0 "$1"; do sleep 0.2; done; kill -KILL "-$2"' guard $$ "$command" >/dev/null 2>&1 &
 guard=$!
+trap '' TSTP # it would stop the heartbeats, but not the command
 # The group exists only once setsid has run.
 signal() { kill "-$1" "-$command" 2>/dev/null || kill "-$1" "$command" 2>/dev/null; }
 # A zombie does no work, and may never be reaped in a container.
 has_leftovers() { grep -qs "^[0-9]* (.*) [^Z] [0-9]* $command " /proc/[0-9]*/stat; }
 next_mono=$((stamp_mono + renew_ms))
-asked= exited=
+asked= exited= killed=
 while :; do
-  kill -0 "$command" 2>/dev/null || exited=yes
-  [ -z "$exited" ] || has_leftovers || break
   elapsed
+  kill -0 "$command" 2>/dev/null || exited=${exited:-$mono}
+  [ -z "$exited" ] || has_leftovers || break
   if [ -z "$why" ] && [ "$age" -ge $((hold_ms - step_down_ms)) ]; then why=expired; fi
-  if [ -n "$why$exited" ] && [ -z "$asked" ]; then
+  if [ -n "$why" ] && [ -z "$asked" ]; then
     signal TERM
     asked=$mono
   fi
   if [ "$age" -ge "$hold_ms" ]; then signal KILL; fi
-  if [ -n "$exited" ] && [ $((mono - asked)) -ge $drain_ms ]; then signal KILL; fi
+  if [ -n "$exited" ] && [ $((mono - exited)) -ge $drain_ms ]; then signal KILL && killed=yes; fi
   case $why in
     '') renews=yes ;;
     stopped | yielded) [ $((mono - ${asked:-$mono})) -lt $drain_ms ] && renews=yes || renews= ;;
@@ -232,6 +235,10 @@ done
 wait "$command"
 result=$?
 kill -KILL "$guard" 2>/dev/null
+if [ -n "$killed" ]; then
+  echo "lease.sh: the command left processes running, which were killed. Wait for them, or start a daemon with setsid" >&2
+  [ $result != 0 ] || result=1
+fi
 resign
 echo "lease.sh: term $term is over: ${why:-the command has ended}" >&2
 [ -z "$why" ] || [ "$why" = stopped ] || exit 75

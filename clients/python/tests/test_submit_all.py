@@ -1,8 +1,9 @@
-"""`Pool.submit_all()`: its batches, and its single requests to an agent that has no route for them."""
+"""`Pool.submit_all()`: its batches, and its single requests after a batch has failed."""
 
 import json
 import signal
 import threading
+from collections.abc import Callable
 
 import pytest
 from fronts import Handler, answer, front
@@ -29,14 +30,15 @@ def test_a_batch_has_a_thousand_tasks_or_a_megabyte(payload: object, count: int,
     assert sent == sizes
 
 
-def test_tasks_are_sent_together_and_reported_by_key() -> None:
+@pytest.mark.parametrize("failure", [NO_ROUTE, answer(503, {})])
+def test_tasks_are_sent_together_and_reported_by_key(failure: Callable) -> None:
     together = threading.Barrier(3)
 
     def reply(handler: Handler) -> None:
         together.wait()
         CREATED(handler)
 
-    pool = Pool(front(batch=[NO_ROUTE], tasks=[reply] * 3), "shop/sums")
+    pool = Pool(front(batch=[failure], tasks=[reply] * 3), "shop/sums")
     assert list(pool.submit_all({"c": 1, "a": 2, "b": 3}).items()) == [("c", True), ("a", True), ("b", True)]
     assert pool.submit_all({}) == {}
 

@@ -134,7 +134,7 @@ type lease struct {
 	attempt         string
 	term, beat      int64
 	renewAt, stopAt time.Time
-	loss            error // why the work was cancelled
+	loss            error // set once a rival may have had the lock
 }
 
 // renew sends heartbeats until the work has returned.
@@ -149,8 +149,10 @@ func (l *lease) renew(ctx context.Context, returned <-chan struct{}, cancelWork 
 			l.loss = cmp.Or(l.loss, errExpired)
 		} else if until(l.renewAt) <= 0 {
 			r, err := l.heartbeat(ctx, min(requestTimeout, until(l.stopAt)))
-			if r.Yields || r.Code == "LeadershipLost" {
+			if r.Code == "LeadershipLost" {
 				l.loss = cmp.Or(l.loss, errors.Join(errTakenAway, err))
+			} else if r.Yields {
+				cancelWork(errTakenAway) // only a request: the lock is held until the work has returned
 			}
 		}
 		if l.loss != nil {

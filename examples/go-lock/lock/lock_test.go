@@ -79,15 +79,19 @@ func TestAnEmptyKeyIsRefusedUnlessTheLockHasNone(t *testing.T) {
 	}
 }
 
-func TestWorkThatSucceedsAfterALossGetsErrLost(t *testing.T) {
-	url := granting(t, http.StatusConflict, `{"code": "LeadershipLost"}`)
-	mutex := Mutex{Config: testConfig, URL: url, Name: "orders", Key: "a"}
-	err := mutex.Run(t.Context(), func(ctx context.Context, _ types.TransactWriteItem) error {
-		<-ctx.Done()
-		return nil
-	})
-	if !errors.Is(err, ErrLost) {
-		t.Errorf("got %v, want ErrLost", err)
+func TestWorkThatSucceedsGetsErrLostOnlyAfterALoss(t *testing.T) {
+	for url, want := range map[string]error{
+		granting(t, http.StatusConflict, `{"code": "LeadershipLost"}`):   ErrLost,
+		granting(t, http.StatusOK, `{"holdMs": 600000, "yields": true}`): nil,
+	} {
+		mutex := Mutex{Config: testConfig, URL: url, Name: "orders", Key: "a"}
+		err := mutex.Run(t.Context(), func(ctx context.Context, _ types.TransactWriteItem) error {
+			<-ctx.Done()
+			return nil
+		})
+		if !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
 	}
 }
 

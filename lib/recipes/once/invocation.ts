@@ -20,6 +20,8 @@ export interface InvocationContext {
 /** A function that has waited this long says why. Lambda's default timeout is 3 s. */
 const EXPLAIN_AFTER_MS = 1_000;
 
+const SHORT_INVOCATION_MS = 60_000;
+
 /** A shorter lease would be lost to one slow heartbeat. */
 const MIN_FITTED_MS = 500;
 
@@ -62,6 +64,12 @@ export function countdownOf(clock: Clock, invocation: InvocationContext): () => 
   return () => Math.max(0, endsAt - clock.now().mono);
 }
 
+const isInLambda = (): boolean => process.env.AWS_LAMBDA_FUNCTION_NAME !== undefined;
+
+/** @param remainingMs undefined for a call without a context, whose function may have any timeout */
+export const mayEndSoon = (remainingMs: (() => number) | undefined): boolean =>
+  remainingMs === undefined ? isInLambda() : remainingMs() < SHORT_INVOCATION_MS;
+
 export const outOfTimeError = (title: string): TenureError =>
   new TenureError(
     'Busy',
@@ -71,7 +79,7 @@ export const outOfTimeError = (title: string): TenureError =>
 
 /** For a call without a context. In a function with a short timeout, every redelivery could otherwise die in silence. */
 export function warnOfUnknownTimeout(title: string, { leaseMs }: LeaseRecord, waitedMs: number): void {
-  if (waitedMs < EXPLAIN_AFTER_MS || process.env.AWS_LAMBDA_FUNCTION_NAME === undefined) return;
+  if (waitedMs < EXPLAIN_AFTER_MS || !isInLambda()) return;
   const message =
     `This function waits for another try of ${title}. If that try has crashed, the wait lasts for its lease of ` +
     `${formatDuration(leaseMs)}, and begins again after each timeout. Pass Lambda's \`context\` to \`run()\`, so that ` +

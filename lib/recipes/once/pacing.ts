@@ -3,8 +3,7 @@
  * waits, but a try that cannot renew its lease or store its result leaves an unknown outcome.
  *
  * While many starts are held up by throttling, each throttled write pauses all starts, and the other writes go on. The
- * starts then use the capacity that those have left over. A few starts crowd nothing out, and are never paused: in a
- * function, work that starts late is killed by the timeout.
+ * starts then use the capacity that those have left over. A few starts crowd nothing out, and cause no pause.
  */
 import { type Clock, sleep } from '../../base/clock.js';
 import { Latch, type ReadonlyLatch } from '../../base/latch.js';

@@ -121,10 +121,10 @@ describe.concurrent('lease.sh', () => {
     await until('its end', async () => / Z /.test(await readFile(stat, 'utf8').catch(() => ' Z ')));
   });
 
-  test('passes its input on, and keeps the exit code of a command that leaves a process', async ({ scene }) => {
-    const line = `printf 'a\\nb\\n' | "$0" "$@" sh -c 'sleep 600 & echo "$(wc -l) lines"; exit 3'`;
+  test('passes its input on, and keeps the lease for a process that its command leaves', async ({ scene }) => {
+    const line = `printf 'a\\nb\\n' | "$0" "$@" sh -c '(sleep 1; echo uploaded) & echo "$(wc -l) lines"; exit 3'`;
     const a = run(scene, 'sh', ['-c', line, file('lease.sh'), (await agentHost(scene)).url, scene.name, 'a']);
-    expect([await a.ended, a.output]).toEqual([3, expect.stringContaining('2 lines')]);
+    expect([await a.ended, a.output]).toEqual([3, expect.stringMatching(/2 lines.*uploaded.*is over/s)]);
   });
 
   const lease = (scene: Scene, url: string, id: string, script: string) =>

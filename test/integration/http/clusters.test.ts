@@ -214,7 +214,7 @@ describe.concurrent('a cluster', () => {
       });
       expect((await pool.context.tasks.read('next'))!.attempt).toBeUndefined();
       if (how === 'ends it') await host.ask('POST', `${at}/complete`, { program, claim: slow.claim });
-      await until('the next task', async () => (await claim(program)).key === 'next');
+      expect((await claim(program)).key).toBe('next');
     },
   );
 

@@ -4,14 +4,14 @@ import { sleep } from '../../../lib/base/clock.js';
 import { anySet } from '../../../lib/base/latch.js';
 import type { RequestKind } from '../../../lib/simulation/kernel/network.js';
 import { optional, required } from '../../support/required-faults.js';
-import { DirectedWorld, LEASE_MS } from '../../support/simulation/election/directed.js';
+import { CALM, DirectedWorld, LEASE_MS } from '../../support/simulation/election/directed.js';
 
 const ROUND_TRIP_MS = 10;
 const RENEW_MS = 3_000;
 const DISTANT = { landsAfterMs: ROUND_TRIP_MS / 2, answers: true, answersAfterMs: ROUND_TRIP_MS / 2 };
 
 function host(on: DirectedWorld, id: string, stopMs = 0, options = {}) {
-  const node = on.node(id, options);
+  const node = on.node(id, undefined, options);
   node.store.script = optional(() => DISTANT);
   const seen = { startedAt: Number.NaN, stoppedAt: Number.NaN, requests: [] as string[], challenges: 0 };
   node.election.on('request', ({ operation }) => seen.requests.push(operation));
@@ -57,7 +57,10 @@ describe.each([100, 1_000, 2_300])('%i ms after a heartbeat', (afterMs) => {
   );
 
   test('a close after a refused challenge leaves as little', async () => {
-    const { old, gapMs } = await pair(2_000, afterMs, { next: { priority: 5 } });
+    const { old, gapMs } = await pair(2_000, afterMs, {
+      old: { yieldTo: 'operator', priorities: [0] },
+      next: { priorities: [5] },
+    });
     expect(old.seen.challenges).toBeGreaterThan(0);
     void old.election.close();
     expect(await gapMs()).toBeLessThanOrEqual(6 * ROUND_TRIP_MS + 2_000 / 7);
@@ -67,12 +70,10 @@ describe.each([100, 1_000, 2_300])('%i ms after a heartbeat', (afterMs) => {
     [4_000, true],
     [0, false],
   ])('after a failed health check, a stop of %i ms is announced: %s', async (stopMs, isAnnounced) => {
-    let isHealthy = true;
-    const { old, gapMs } = await pair(stopMs, afterMs, {
-      old: { healthCheck: { check: () => isHealthy, periodMs: 100 } },
+    const { on, old, gapMs } = await pair(stopMs, afterMs, {
+      old: { faults: { ...CALM.faults, 'failing health': 1 } },
     });
-    old.election.on('error', () => {});
-    isHealthy = false;
+    old.node.unhealthySince = on.world.now;
     expect(await gapMs()).toBeLessThanOrEqual(isAnnounced ? 5 * ROUND_TRIP_MS + stopMs / 7 : RENEW_MS + 300);
     expect(old.seen.requests.includes('notice')).toBe(isAnnounced);
   });

@@ -1,6 +1,6 @@
 /** A `Once` on a table that throttles its writes, or that one process asks for many keys at once. */
 import { ProvisionedThroughputExceededException } from '@aws-sdk/client-dynamodb';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import { Limiter } from '../../../lib/base/limiter.js';
 import { recipeContext } from '../../../lib/recipes/context.js';
@@ -73,6 +73,24 @@ test('one throttled start among ten is not held back behind the others', async (
     Promise.all(Array.from({ length: 10 }, (_, n) => once(`${n}`).run(() => sleep(clock, 2_000), NEVER))),
   );
   expect(sim.world.now, 'a few starts are not paused').toBeLessThan(2_600);
+});
+
+test.each([
+  ['with a context', { context: { getRemainingTimeInMillis: () => 6_000 } }],
+  ['without one', {}],
+])('in a function %s, throttling does not hold a large batch back behind its first keys', async (_, options) => {
+  vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'charger');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  let writes = 0;
+  const { sim, host } = scene(
+    ({ world }) =>
+      () =>
+        ++writes <= 5 || world.now > 300,
+  );
+  const { once, clock } = host();
+  const work = () => sleep(clock, 3_500);
+  await sim.answer(Promise.all(Array.from({ length: 50 }, (_, n) => once(`${n}`).run(work, { ...NEVER, ...options }))));
+  expect(sim.world.now, 'no start waits for the first keys').toBeLessThan(5_000);
 });
 
 test("a call whose writes are throttled still gets a rival's result", async () => {

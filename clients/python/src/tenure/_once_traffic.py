@@ -52,8 +52,8 @@ class _RequestQueue:
 class _Traffic:
     """The requests to one API. Heartbeats and outcomes have a queue of their own, so they never wait for starts.
 
-    While many starts are held up by failures, each failure pauses all starts, which leaves the capacity to the running
-    tries. A few starts are never paused: in a function, work that starts late is killed by the timeout.
+    While many starts are held up by failures, each failure pauses all starts, which leaves the capacity to the
+    running tries. A few starts crowd nothing out, and cause no pause.
     """
 
     def __init__(self) -> None:

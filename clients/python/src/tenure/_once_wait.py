@@ -21,6 +21,7 @@ from ._watch import _watch_of
 
 WAIT_FRACTION = 0.75  # of an invocation's remaining time
 EXPLAIN_AFTER_S = 1  # Lambda's default timeout is 3 s
+SHORT_INVOCATION_S = 60  # its starts never pause, because work that starts late would be killed
 BACK_OFF_AFTER_S = 3
 MAX_BACKOFF_S = 20
 FOLLOW_S = 30  # a waiter that does not poll still asks this often, in case the poller's event loop has stopped
@@ -85,7 +86,7 @@ class _OnceWait:
     def _send(self, timeout_s: float) -> tuple[Stamp, dict[str, Any]] | None:
         """Sends nothing if a try could start while starts are paused."""
         routes = self._routes
-        if routes.attempt is not None and routes.traffic.pause_s() > 0:
+        if routes.attempt is not None and not self._may_end_soon() and routes.traffic.pause_s() > 0:
             return None
         body = {**self._fields, **routes.remaining(), **self._watch.fields()}
         return Stamp(), _having("state", routes.post("start", body, timeout_s))
@@ -106,17 +107,22 @@ class _OnceWait:
             if self._backoff.failures == 0:
                 self._failing_since = time.monotonic()
             self._backoff.failed(error)
-            self._routes.traffic.held_up.add(self)
             # A refused start backs off further than other requests, so that those of other processes go first.
+            self._routes.traffic.held_up.add(self)
             overdue_s = max(0, time.monotonic() - self._failing_since - BACK_OFF_AFTER_S)
             longest_s = min(overdue_s, MAX_BACKOFF_S) if isinstance(error, Problem) else 0
             await wait([], min(_pause_after(self._backoff) + random.SystemRandom().uniform(0, longest_s), left_s))
         else:
             raise error
 
+    def _lacks_context(self) -> bool:
+        return self._routes.left_s() == math.inf and "AWS_LAMBDA_FUNCTION_NAME" in os.environ
+
+    def _may_end_soon(self) -> bool:
+        return self._routes.left_s() < SHORT_INVOCATION_S or self._lacks_context()
+
     def _explain(self) -> None:
-        is_blind = self._routes.left_s() == math.inf and "AWS_LAMBDA_FUNCTION_NAME" in os.environ
-        if is_blind and time.monotonic() - self._began >= EXPLAIN_AFTER_S:
+        if self._lacks_context() and time.monotonic() - self._began >= EXPLAIN_AFTER_S:
             _warn_of_unknown_timeout(self._routes.url.rpartition("/")[2])
 
     def _ended(self) -> LockTimeout | LockUnavailable:

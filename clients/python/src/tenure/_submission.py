@@ -25,12 +25,12 @@ def _answer_of(submitted: dict[str, Any]) -> bool | NotCreated:
     return answer
 
 
-def _batches_of(payloads: Mapping[str, Any], options: dict[str, Any]) -> Iterator[list[dict[str, Any]]]:
+def _batches_of(payloads: Mapping[str, Any]) -> Iterator[list[dict[str, Any]]]:
     batch: list[dict[str, Any]] = []
     size = 0
     for key, payload in payloads.items():
         text = json.dumps(payload, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
-        task = {"key": key, "payloadJson": text, **options}
+        task = {"key": key, "payloadJson": text}
         task_size = len(json.dumps(task)) + 2
         if batch and (len(batch) == _MAX_BATCH_TASKS or size + task_size > _MAX_BATCH_BYTES):
             yield batch
