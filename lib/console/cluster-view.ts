@@ -1,8 +1,10 @@
 /** The JSON that the cluster page receives. */
+import type { Departure } from '../tasks/cluster/departures.js';
 import type { Member } from '../tasks/cluster/index.js';
 import type { LaneView } from '../tasks/workforce/index.js';
 import type { FailureCounts } from '../tasks/workforce/overview.js';
 import type { PauseView } from './pause-view.js';
+import type { Reading } from './sample.js';
 
 /** The leader named in a lease record. `since` is epoch ms, on the writer's clock. */
 export interface LeaderView {
@@ -30,6 +32,8 @@ export interface ClusterView {
    * status override.
    */
   readonly members: readonly (Member & { readonly isSilent: boolean; readonly why?: string | undefined })[];
+  /** The latest, newest first. */
+  readonly departures: Reading<readonly Departure[]>;
   /** The number of malformed member items. */
   readonly unreadable: number;
   readonly registrar?: LeaderView | undefined;

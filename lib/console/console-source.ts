@@ -99,7 +99,6 @@ export interface ConsoleSource {
   readonly checkpoint?: (election: string) => Promise<Reading<CheckpointText> | undefined>;
   /** Present if the source can show locks. */
   readonly locks?: {
-    /** @throws TenureError `BadOption` */
     readonly read: (query: LocksQuery) => Promise<LocksView>;
   };
   /** The election to show first, if it is a lock's. */

@@ -20,7 +20,12 @@ export async function readIndexedKeys(table: Table): Promise<OnceKey[]> {
 export function withIndexedKeys(list: LockList, indexed: readonly OnceKey[]): LockList {
   const idOf = ({ name, key }: OnceKey): string => `${name}#${key}`;
   const ids = new Set(indexed.map(idOf));
-  const keys = [...indexed, ...list.keys.filter((key) => !ids.has(idOf(key)))];
+  // The index lacks the `waiter`, which the scan may have seen.
+  const waiting = new Map(list.keys.filter(({ hasWaiter }) => hasWaiter).map((key) => [idOf(key), key]));
+  const first = indexed.map((key) => (waiting.get(idOf(key))?.token === key.token ? waiting.get(idOf(key))! : key));
+  const keys = [...first, ...list.keys.filter((key) => !ids.has(idOf(key)))];
   const added = keys.length - list.keys.length;
-  return { ...list, keys, omitted: { ...list.omitted, keys: Math.max(0, list.omitted.keys - added) } };
+  const { omitted } = list;
+  const rest = { keys: Math.max(0, omitted.keys - added), unresolved: Math.max(0, omitted.unresolved - added) };
+  return { ...list, keys, omitted: { ...omitted, ...rest } };
 }

@@ -6,6 +6,7 @@ import type { LockId } from '../recipes/lock-keys.js';
 import type { OnceKey } from '../recipes/once/unknown-keys.js';
 import type { Table } from '../recipes/operator/leases.js';
 import { type HeldLease, lockOrKeyIn, locksAndKeys, needsOperator } from '../recipes/operator/table-scan.js';
+import { keyRowOf } from './key-row.js';
 import type { LockList, LockRows } from './locks-view.js';
 
 /** A page is 1 MB. */
@@ -19,10 +20,18 @@ const MAX_DONE = 20;
 const MAX_MALFORMED = 5;
 
 const isDone = (key: OnceKey): boolean => key.state === 'done' && !needsOperator(key);
+/** A revoked lease stays in its record until the next caller comes, but its holder stops within a lease. */
+const hasRunOut = ({ state, renewedAt, leaseMs }: HeldLease): boolean =>
+  state === 'revoked' && Date.now() - renewedAt >= leaseMs;
 const byUrgency = (a: HeldLease, b: HeldLease): number =>
   Number(b.state === 'silent') - Number(a.state === 'silent') || b.heldMs - a.heldMs;
 const byNeed = (a: OnceKey, b: OnceKey): number =>
   Number(needsOperator(b)) - Number(needsOperator(a)) || a.changedAt - b.changedAt;
+
+function rowIn(item: Item, onMalformed: (error: TenureError) => void): HeldLease | OnceKey | undefined {
+  const row = lockOrKeyIn(item, onMalformed);
+  return row === undefined || 'part' in row ? row : keyRowOf(row, { beat: Number(item.beat?.N), waiter: item.waiter });
+}
 
 export class LockScan {
   pages = 0;
@@ -32,7 +41,7 @@ export class LockScan {
   #done: OnceKey[] = [];
   #mayOmitDone = false;
   readonly #malformed: string[] = [];
-  readonly #omitted = { held: 0, keys: 0, malformed: 0 };
+  readonly #omitted = { held: 0, keys: 0, unresolved: 0, malformed: 0 };
   readonly #tally: ScanTally = { items: 0, readUnits: 0 };
 
   constructor(
@@ -68,8 +77,7 @@ export class LockScan {
     for (let n = 0; n < PAGES_PER_STEP && this.state === 'scanning'; n += 1) {
       // Most items are done keys, which are no longer downloaded once there are enough to show.
       const page = await scanPage(client, tableName, locksAndKeys(!this.#mayOmitDone), this.#from, this.#tally);
-      const rows = (page.Items ?? []).flatMap((item) => lockOrKeyIn(item, onMalformed) ?? []);
-      this.#add(rows);
+      this.#add((page.Items ?? []).flatMap((item) => rowIn(item, onMalformed) ?? []));
       this.#from = page.LastEvaluatedKey;
       this.pages += 1;
     }
@@ -88,11 +96,14 @@ export class LockScan {
 
   #add(rows: readonly (HeldLease | OnceKey)[]): void {
     const keys = rows.filter((row): row is OnceKey => !('part' in row));
-    this.#held = [...this.#held, ...rows.filter((row) => 'part' in row)].sort(byUrgency);
+    const held = rows.filter((row) => 'part' in row).filter((lease) => !hasRunOut(lease));
+    this.#held = [...this.#held, ...held].sort(byUrgency);
     this.#open = [...this.#open, ...keys.filter((key) => !isDone(key))].sort(byNeed);
     this.#done = [...this.#done, ...keys.filter(isDone)].sort((a, b) => b.changedAt - a.changedAt);
     this.#omitted.held += this.#held.splice(MAX_ROWS).length;
-    this.#omitted.keys += this.#open.splice(MAX_ROWS).length;
+    const omitted = this.#open.splice(MAX_ROWS);
+    this.#omitted.keys += omitted.length;
+    this.#omitted.unresolved += omitted.filter(needsOperator).length;
     if (this.#done.splice(MAX_DONE).length > 0) this.#mayOmitDone = true;
   }
 }

@@ -35,7 +35,21 @@ export interface PoolSummary {
   readonly counts?: FailureCounts;
   readonly paused?: PauseView;
   readonly activity?: PoolActivity;
+  /** The number of failing or hung lanes. */
+  readonly failingLanes?: number;
   readonly trouble?: string;
+}
+
+export interface MemberCounts {
+  /** Those that hold a lease, including the silent ones. */
+  readonly all: number;
+  readonly silent: number;
+}
+
+interface ClusterSummary {
+  readonly name: string;
+  readonly members: Reading<MemberCounts>;
+  readonly pools: Reading<readonly PoolSummary[]>;
 }
 
 export interface CellSummary {
@@ -59,7 +73,7 @@ export function locksSummary({ value, trouble }: Reading<LockList>): Reading<Loc
   const { held, keys, malformed, scan, omitted, at } = value;
   const silent = held.filter(({ state }) => state === 'silent').length;
   const unknown = keys.filter(needsOperator).length;
-  return { value: { scan, omitted, at, held: held.length, silent, unknown, malformed: malformed.length } };
+  return { value: { scan, omitted, at, held: held.length, silent, unknown, malformed: malformed.length }, trouble };
 }
 
 export interface OverviewView {
@@ -73,6 +87,6 @@ export interface OverviewView {
   readonly elections: readonly ElectionSummary[];
   /** Undefined if the console does not scan for them. */
   readonly locks?: Reading<LocksSummary> | undefined;
-  readonly clusters: readonly { readonly name: string; readonly pools: Reading<readonly PoolSummary[]> }[];
+  readonly clusters: readonly ClusterSummary[];
   readonly cellTables: readonly { readonly name: string; readonly cells: Reading<readonly CellSummary[]> }[];
 }

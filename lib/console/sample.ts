@@ -5,7 +5,7 @@ import { Latch } from '../base/latch.js';
 /** It has neither field while the answer is awaited. */
 export interface Reading<T> {
   readonly value?: T;
-  readonly trouble?: string;
+  readonly trouble?: string | undefined;
 }
 
 /** How long a request waits for a refresh. */

@@ -10,6 +10,7 @@
  *   10 s;
  * - a cluster of ten members: about 20 read units a second;
  * - a pool's tasks: the list of pools and one `Query` per lane every 3 s, and up to 500 tasks every 10 s;
+ * - a pool of shards: its plan every 3 s and, while lanes fail, another `Query` per lane and up to ten checkpoints;
  * - a cell: its snapshot, and then two reads of its log a second;
  * - the overview, for cells: a scan every 10 minutes, or every 30 s if it finds none, and up to 40 items of each every
  *   10 s;
@@ -118,7 +119,9 @@ export class TableSource implements ConsoleSource {
     },
     read: async (name: string) => this.#cluster(name).read(),
   };
-  readonly tasks = { read: async (query: TasksQuery) => (await this.#pool(query))?.read(query) };
+  readonly tasks = {
+    read: async (query: TasksQuery) => (await this.#pool(query))?.read(query, this.options.tableFlags),
+  };
   readonly checkpoint = async (name: string) => this.#watches.get(name)?.checkpoint?.read();
   readonly cell: WatchedCells | undefined;
   readonly locks: WatchedLocks;
@@ -161,7 +164,11 @@ export class TableSource implements ConsoleSource {
   }
 
   async overview(): Promise<OverviewView> {
-    const summaryOf = async (name: string) => ({ name, pools: await this.#cluster(name).summary.read() });
+    const summaryOf = async (name: string) => {
+      const cluster = this.#cluster(name);
+      const [members, pools] = await Promise.all([cluster.memberCounts.read(), cluster.summary.read()]);
+      return { name, members, pools };
+    };
     const [clusters, cellTables = [], locks] = await Promise.all([
       Promise.all(this.clusters.names().filter(isClusterName).map(summaryOf)),
       this.cell?.list(),

@@ -1,9 +1,10 @@
-/** Reads a cluster's members, registrar, brake and lanes. It reads only when a page asks. */
+/** Reads a cluster's members, departures, registrar, brake and lanes. It reads only when a page asks. */
 
 import type { AnyDynamoDBClient } from '../dynamo/client.js';
 import { electionKeys } from '../lease/key.js';
 import { Cluster } from '../tasks/cluster/cluster.js';
 import { registrarOf } from '../tasks/cluster/context.js';
+import { DepartureReader } from '../tasks/cluster/departures.js';
 import { Expiry } from '../tasks/cluster/expiry.js';
 import { HeartbeatTracker } from '../tasks/cluster/heartbeat-tracker.js';
 import { isLive } from '../tasks/cluster/member.js';
@@ -11,7 +12,8 @@ import { listPools, Workforce } from '../tasks/workforce/index.js';
 import { assignerElectionOf } from '../tasks/workforce/lanes/assigner-channel.js';
 import { countFailures } from '../tasks/workforce/overview.js';
 import type { ClusterView, LeaderView, PoolView } from './cluster-view.js';
-import type { PoolSummary } from './overview-view.js';
+import { failingLanes } from './failing-lanes.js';
+import type { MemberCounts, PoolSummary } from './overview-view.js';
 import { readPause } from './pause-view.js';
 import { Sample } from './sample.js';
 import { tableTrouble } from './table-trouble.js';
@@ -33,9 +35,21 @@ export class WatchedCluster {
   readonly summary = new Sample({
     load: () => this.#summaries(),
     freshMs: () => SUMMARY_MS,
-    describe: (error) => tableTrouble(error, this.#cluster.context.tableName, 'the permissions of cluster-observer'),
+    describe: (error) => this.#trouble(error),
+  });
+  /** The members for the overview. */
+  readonly memberCounts = new Sample({
+    load: () => this.#countMembers(),
+    freshMs: () => SUMMARY_MS,
+    describe: (error) => this.#trouble(error),
+  });
+  readonly #departures = new Sample({
+    load: () => this.#departureReader.read(),
+    freshMs: () => FRESH_MS,
+    describe: (error) => this.#trouble(error),
   });
   readonly #cluster: Cluster;
+  readonly #departureReader: DepartureReader;
   readonly #expiry: Expiry;
   readonly #pools = new Map<string, WatchedPool>();
   /** The pools that the table had, and has not got back. */
@@ -55,6 +69,7 @@ export class WatchedCluster {
     private readonly poolCounts = new Map<string, number>(),
   ) {
     this.#cluster = new Cluster(options);
+    this.#departureReader = new DepartureReader(this.#cluster.context);
     // The registrar does not publish the brake's state, so the console applies the same rule to its own observations.
     this.#expiry = new Expiry(this.#cluster.context);
     this.#cluster.on('brake', ({ on }) => {
@@ -85,12 +100,20 @@ export class WatchedCluster {
 
   async #fetch(): Promise<ClusterView> {
     const { name, context } = this.#cluster;
-    const { store, clock } = context;
-    const [{ entries, overrides, malformed }, registrar, pools] = await Promise.all([
-      store.list(),
+    const [{ members, unreadable }, departures, registrar, pools] = await Promise.all([
+      this.#members(),
+      this.#departures.read(),
       this.#leader(registrarOf(name)),
       this.#listPools(),
     ]);
+    const readAt = context.clock.now().wall;
+    this.#last = { name, readAt, members, departures, unreadable, registrar, brake: this.#brake, pools };
+    return this.#last;
+  }
+
+  async #members(): Promise<Pick<ClusterView, 'members' | 'unreadable'>> {
+    const { store, clock } = this.#cluster.context;
+    const { entries, overrides, malformed } = await store.list();
     const now = clock.now();
     this.#expiry.observe(entries, now);
     this.#expiry.due(entries, now);
@@ -99,9 +122,16 @@ export class WatchedCluster {
       isSilent: this.#expiry.isOverdue(entry, now),
       why: overrides.get(entry.id)?.why,
     }));
-    const unreadable = malformed.length;
-    this.#last = { name, readAt: now.wall, members, unreadable, registrar, brake: this.#brake, pools };
-    return this.#last;
+    return { members, unreadable: malformed.length };
+  }
+
+  async #countMembers(): Promise<MemberCounts> {
+    const { members } = await this.#members();
+    return { all: members.length, silent: members.filter(({ isSilent }) => isSilent).length };
+  }
+
+  #trouble(error: unknown): string {
+    return tableTrouble(error, this.#cluster.context.tableName, 'the permissions of cluster-observer');
   }
 
   async #leader(election: string): Promise<LeaderView | undefined> {
@@ -156,7 +186,8 @@ export class WatchedCluster {
         readPause(pool.workforce),
         pool.activityAmong([...this.poolCounts.values()].reduce((sum, count) => sum + count)),
       ]);
-      return { name, counts, paused, activity };
+      const failing = activity.workers.live > 0 ? await failingLanes(pool.workforce) : [];
+      return { name, counts, paused, activity, failingLanes: failing.length };
     } catch (error) {
       return { name, trouble: tableTrouble(error, tableName, 'the permissions of pool-operator') };
     }

@@ -1,10 +1,13 @@
 /** Reads the locks and the keys of `Once` while a page asks for them, and performs an operator's actions on them. */
 import { type Clock, realClock } from '../base/clock.js';
+import { isTenureError } from '../base/errors.js';
 import { badOption } from '../base/option-checks.js';
 import { isLockName } from '../names/locks.js';
 import { checkLockKey, type LockId } from '../recipes/lock-keys.js';
+import { DynamoOnceStore } from '../recipes/once/dynamodb.js';
 import { parseTypedResult } from '../recipes/once/json.js';
 import { Once } from '../recipes/once/once.js';
+import { onceStatusOf } from '../recipes/once/status.js';
 import type { OnceKey } from '../recipes/once/unknown-keys.js';
 import {
   effectOf,
@@ -16,10 +19,12 @@ import {
   titleOf,
 } from '../recipes/operator/leases.js';
 import { heldLeaseOf } from '../recipes/operator/table-scan.js';
+import { oncePart } from '../recipes/status.js';
 import { ImpossibleAction, type LockAction } from './console-source.js';
 import { readIndexedKeys, withIndexedKeys } from './indexed-keys.js';
+import { keyRowOf } from './key-row.js';
 import { LockScan, REST_MS_PER_PAGE } from './lock-scan.js';
-import type { LockList, LockRows, LocksQuery, LocksView } from './locks-view.js';
+import type { KeyRow, LockList, LockRows, LocksQuery, LocksView } from './locks-view.js';
 import { type Reading, Sample } from './sample.js';
 import { tableTrouble } from './table-trouble.js';
 
@@ -32,6 +37,8 @@ const MAX_LOOKUPS = 20;
 /** Most tables have no index of `Once`, so a query that has failed is seldom repeated. */
 const INDEX_MS = { afterSuccess: 10_000, afterFailure: 300_000 };
 
+type KeyAction = Exclude<LockAction, { action: 'revokeLock' }>;
+
 export class WatchedLocks {
   /** The scan in progress, or else the last one. */
   #scan: LockScan | undefined;
@@ -41,6 +48,8 @@ export class WatchedLocks {
   readonly #steps: Sample<LockScan> | undefined;
   readonly #indexed: Sample<OnceKey[]>;
   readonly #lookups = new Map<string, Sample<LockRows>>();
+  /** The actions that are in progress, by key. One may wait out a lease. */
+  readonly #pending = new Map<string, 'resolve' | 'forget'>();
 
   constructor(
     private readonly table: Table,
@@ -57,29 +66,47 @@ export class WatchedLocks {
   async list(): Promise<Reading<LockList> | undefined> {
     if (this.#steps === undefined) return undefined;
     const [{ trouble }, { value: indexed = [] }] = await Promise.all([this.#steps.read(), this.#indexed.read()]);
-    if (trouble !== undefined) return { trouble };
-    const list = (this.#ended ?? this.#scan)?.list;
-    return { value: list && withIndexedKeys(list, indexed) };
+    const list = (this.#ended ?? (trouble === undefined ? this.#scan : undefined))?.list;
+    if (list === undefined) return { trouble };
+    return { value: this.#withPending(withIndexedKeys(list, indexed)), trouble };
   }
 
-  /** @throws TenureError `BadOption` for an invalid name or key */
-  async read({ name, key, isFresh }: LocksQuery): Promise<LocksView> {
-    const lock = name === undefined ? undefined : checkedLock({ name, key });
-    if (lock !== undefined && isFresh) this.#lookups.delete(idOf(lock));
-    const lookup = lock && (await this.#lookup(lock).read());
-    return { list: await this.list(), lookup };
+  async read({ name, key, isFresh = false }: LocksQuery): Promise<LocksView> {
+    const lookup = name === undefined ? undefined : await this.#lookUp({ name, key }, isFresh);
+    return { tableName: this.table.tableName, list: await this.list(), lookup };
   }
 
   /** @returns a description of the result. @throws ImpossibleAction, TenureError */
   async act(action: LockAction): Promise<string> {
     const lock = checkedLock(action);
     try {
-      return await (action.action === 'revokeLock' ? this.#revoke(lock, action) : this.#settle(action));
+      return await (action.action === 'revokeLock' ? this.#revoke(lock, action) : this.#settleAlone(action));
     } finally {
       this.#lookups.delete(idOf(lock));
       await this.#lookup(lock).read();
       this.#indexed.expire();
     }
+  }
+
+  /** A mistyped name does not hide the lists. */
+  async #lookUp(lock: LockId, isFresh: boolean): Promise<LocksView['lookup']> {
+    try {
+      checkedLock(lock);
+    } catch (error) {
+      if (!isTenureError(error, 'BadOption')) throw error;
+      return { trouble: error.message, isInvalid: true };
+    }
+    if (isFresh) this.#lookups.delete(idOf(lock));
+    const reading = await this.#lookup(lock).read();
+    return reading.value === undefined ? reading : { value: this.#withPending(reading.value) };
+  }
+
+  #withPending<Rows extends LockRows>(rows: Rows): Rows {
+    const marked = (key: KeyRow): KeyRow => {
+      const pending = this.#pending.get(idOf(key));
+      return pending === undefined ? key : { ...key, pending };
+    };
+    return { ...rows, keys: rows.keys.map(marked) };
   }
 
   async #revoke(lock: LockId, seen: Extract<LockAction, { action: 'revokeLock' }>): Promise<string> {
@@ -92,7 +119,23 @@ export class WatchedLocks {
     throw new ImpossibleAction(`Nothing was revoked, because the lease of ${subject} has already ended.`);
   }
 
-  async #settle(action: Exclude<LockAction, { action: 'revokeLock' }>): Promise<string> {
+  /** The earlier action would win anyway, so a later one is refused at once, instead of after a lease. */
+  async #settleAlone(action: KeyAction): Promise<string> {
+    const id = idOf(action);
+    const earlier = this.#pending.get(id);
+    if (earlier !== undefined)
+      throw new ImpossibleAction(`Nothing was changed, because an operator is already waiting to ${earlier} this key.`);
+    this.#pending.set(id, action.action === 'resolveKey' ? 'resolve' : 'forget');
+    try {
+      return await this.#settle(action);
+    } catch (error) {
+      throw isTenureError(error, 'RecordTooLarge') ? new ImpossibleAction(error.message) : error;
+    } finally {
+      this.#pending.delete(id);
+    }
+  }
+
+  async #settle(action: KeyAction): Promise<string> {
     const { name, key, token } = action;
     const once = new Once({ ...this.table, name, key });
     const title = `key ${JSON.stringify(key)} of ${name}`;
@@ -146,11 +189,19 @@ export class WatchedLocks {
     const { leases, malformed } = await readLeases(this.table, lock);
     const held = leases.filter(({ part }) => part !== 'once').flatMap((lease) => heldLeaseOf(lock, lease) ?? []);
     const hasOnce = key !== undefined && leases.some(({ part }) => part === 'once');
-    const status = hasOnce ? await new Once({ ...this.table, name, key }).status() : undefined;
-    const keys = status === undefined ? [] : [{ name, key: key!, ...status }];
+    const keys = hasOnce ? await this.#readKey(name, key) : [];
     const rows = { held, keys, malformed: malformed.map(({ message }) => message), at };
     for (const scan of new Set([this.#scan, this.#ended])) scan?.correct(lock, rows);
     return rows;
+  }
+
+  async #readKey(name: string, key: string): Promise<KeyRow[]> {
+    const record = await new DynamoOnceStore(
+      { ...this.table, clock: this.clock },
+      oncePart({ name, key }).place,
+    ).read();
+    const status = onceStatusOf(record, Date.now());
+    return status === undefined ? [] : [keyRowOf({ name, key, ...status }, record!.lease)];
   }
 }
 

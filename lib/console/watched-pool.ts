@@ -7,6 +7,7 @@ import { reasonOf } from '../tasks/workforce/tasks/explain.js';
 import { readWorkers } from '../tasks/workforce/worker-liveness.js';
 import { ActivityTracker } from './activity-tracker.js';
 import { ImpossibleAction, type TaskAction } from './console-source.js';
+import { readFailingLanes } from './failing-lanes.js';
 import { readPause } from './pause-view.js';
 import { actOnPool, wasDismissed } from './pool-actions.js';
 import {
@@ -78,16 +79,20 @@ export class WatchedPool {
     return activity;
   }
 
-  /** @throws TenureError if the tasks cannot be listed */
-  async read({ state, cursor, key, withData }: TasksQuery): Promise<TasksView> {
+  /**
+   * @param tableFlags the flags that choose the table in the commands that the page shows
+   * @throws TenureError if the tasks cannot be listed
+   */
+  async read({ state, cursor, key, withData }: TasksQuery, tableFlags: string): Promise<TasksView> {
     const { wall, mono } = this.workforce.context.cluster.clock.now();
     if (this.#counted === undefined || mono - this.#counted.at >= FRESH_MS) {
       this.#counted = { at: mono, counts: this.workforce.counts() };
     }
-    const [counts, paused, activity, running, list, task] = await Promise.all([
+    const [counts, paused, activity, failing, running, list, task] = await Promise.all([
       this.#counted.counts,
       readPause(this.workforce),
       this.activity(),
+      readFailingLanes(this.workforce, tableFlags),
       state === 'open' && cursor === undefined ? this.#runningRows(withData) : [],
       this.workforce.list({ state, cursor, max: ROWS_PER_PAGE, raw: true }),
       key === undefined ? undefined : this.#task(key, withData),
@@ -103,6 +108,7 @@ export class WatchedPool {
       counts,
       paused,
       activity,
+      failing,
       rows,
       next: list.cursor,
       unreadable: list.malformed.length,

@@ -32,8 +32,10 @@ function draw() {
 /**
  * @param now the time on the console's clock
  * @param onChange called whenever the progress has changed
+ * @param waitText the progress of an action that is expected to take long
+ * @returns whether the action is known to have taken effect
  */
-export async function sendAction(action, now, onChange) {
+export async function sendAction(action, now, onChange, waitText) {
   const result = {};
   results.set(subject, result);
   const show = (changes) => {
@@ -41,13 +43,14 @@ export async function sendAction(action, now, onChange) {
     draw();
     onChange();
   };
-  show({ text: 'Sending…', kind: 'pending', isInFlight: true, isBlocking: true });
+  show({ text: waitText ?? 'Sending…', kind: 'pending', isInFlight: true, isBlocking: true });
   // The request is not aborted, because retrying all tasks of a pool can take minutes.
-  const timer = setTimeout(show, DEADLINE_MS, { text: LATE, isBlocking: false });
+  const timer = setTimeout(show, DEADLINE_MS, { text: waitText ?? LATE, isBlocking: false });
   const { said, error } = await post(action, now + DEADLINE_MS);
   clearTimeout(timer);
   const outcome = said === undefined ? { text: error, kind: 'bad' } : { text: `Done: ${said}.`, kind: 'good' };
   show({ ...outcome, isInFlight: false, isBlocking: false });
+  return said !== undefined;
 }
 
 async function post(action, deadline) {

@@ -1,6 +1,8 @@
 /** The summary and the member table of the cluster page. */
+import { describeLosses } from './departures.js';
 import { byId, element, setText, setTitle } from './format.js';
-import { describeFailures, isPaused } from './task-counts.js';
+import { describePoolFailures } from './pools.js';
+import { isPaused } from './task-counts.js';
 import { moment, span } from './units.js';
 
 /** A larger cluster is truncated. */
@@ -14,7 +16,7 @@ export function showSummary(cluster, now, trouble) {
   const isKnown = trouble === undefined;
   const headline = cluster === undefined ? 'There is no cluster yet' : count(cluster.members.length, 'member');
   const seen = cluster === undefined ? 'Unknown' : `Unknown. Last seen ${moment(cluster.readAt)}: ${headline}`;
-  const needsAttention = cluster !== undefined && (cluster.brake || poolProblems(cluster).length > 0);
+  const needsAttention = cluster !== undefined && isTroubled(cluster);
   byId('summary').dataset.state = !isKnown ? 'unknown' : needsAttention ? 'vacant' : 'led';
   setText(byId('name'), cluster === undefined ? 'Cluster' : `Cluster ${cluster.name}`);
   setText(byId('headline'), isKnown ? headline : seen);
@@ -27,11 +29,16 @@ export function showSummary(cluster, now, trouble) {
   setText(byId('read'), `${moment(readAt)}, ${span(now - readAt)} ago`);
 }
 
-/** A sentence for each pool that is paused or has failed or dead tasks, or whose tasks are unknown. */
+function isTroubled(cluster) {
+  const hasLosses = describeLosses(cluster) !== undefined || cluster.members.some(({ isSilent }) => isSilent);
+  return hasLosses || cluster.brake || poolProblems(cluster).length > 0;
+}
+
+/** A sentence for each pool that is paused or has failures, or whose tasks are unknown. */
 function poolProblems({ pools }) {
-  return pools.flatMap(({ name, counts, paused, trouble }) => {
+  return pools.flatMap(({ name, counts, lanes, paused, trouble }) => {
     if (trouble !== undefined) return `Pool ${name} cannot be read.`;
-    const failures = describeFailures(counts);
+    const failures = describePoolFailures({ counts, lanes });
     const facts = [isPaused(paused) && 'is paused', failures && `has ${failures}`].filter(Boolean);
     return facts.length > 0 ? `Pool ${name} ${facts.join(' and ')}.` : [];
   });
@@ -50,8 +57,10 @@ function why(cluster) {
   if (cluster === undefined) return 'A cluster is created when its first member joins.';
   const { brake, unreadable } = cluster;
   const problems = poolProblems(cluster);
+  const losses = describeLosses(cluster);
   const notes = [
-    statusesOf(cluster, problems.length === 0),
+    statusesOf(cluster, problems.length === 0 && losses === undefined),
+    losses,
     brake &&
       'Many members are unresponsive at once, which usually means a network failure, so expiry is suspended or slowed.',
     unreadable > 0 && `The records of ${count(unreadable, 'member')} cannot be read.`,

@@ -1,6 +1,7 @@
 /** The cluster page. */
 
 import { showClusters, showMembers, showSummary } from './cluster-view.js';
+import { showDepartures } from './departures.js';
 import { byId } from './format.js';
 import { startPolling } from './poll.js';
 import { showPools } from './pools.js';
@@ -16,6 +17,7 @@ const restartPolling = startPolling({
     showClusters(last?.clusters ?? [], cluster?.name, choose);
     showSummary(cluster, now, why);
     showMembers(cluster);
+    showDepartures(cluster?.departures);
     showPools(cluster?.name, cluster?.pools ?? []);
   },
 });

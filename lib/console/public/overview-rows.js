@@ -69,7 +69,8 @@ function locksCard(locks) {
   const card = { id: 'locks', rows: [], isIncomplete: locks !== undefined };
   if (locks === undefined) return { ...card, notes: [NAMED] };
   if (locks.value === undefined) return { ...card, notes: [locks.trouble ?? 'Scanning the table…'] };
-  const { held, silent, unknown: unknowns, malformed, scan, omitted, at } = locks.value;
+  const { held, silent, malformed, scan, omitted, at } = locks.value;
+  const unknowns = locks.value.unknown + omitted.unresolved;
   const href = 'locks.html';
   const rows = [
     held > 0 && {
@@ -85,7 +86,7 @@ function locksCard(locks) {
     unknowns > 0 && {
       name: 'Keys of Once',
       href: `${href}#keys-card`,
-      text: `${omitted.keys > 0 ? 'At least ' : ''}${count(unknowns, 'key')} to resolve or forget`,
+      text: `${scan === 'complete' ? '' : 'At least '}${count(unknowns, 'key')} to resolve or forget`,
       status: 'down',
       counted: count(unknowns, 'unresolved key'),
     },
@@ -96,24 +97,42 @@ function locksCard(locks) {
     atLimit: 'The table is too large to scan whole. Look a lock up by its name and key.',
     complete: `${rows.length === 0 ? 'No held lock and no unknown outcome' : 'Found'} in the scan of ${moment(at)}.`,
   };
-  return { ...card, rows, notes: [scanNotes[scan]], isIncomplete: scan !== 'complete' };
+  return {
+    ...card,
+    rows,
+    notes: [locks.trouble, scanNotes[scan]],
+    isIncomplete: scan !== 'complete' || locks.trouble !== undefined,
+  };
 }
 
-function clusterRows({ name: cluster, pools }) {
+function clusterRows({ name: cluster, members, pools }) {
   const row = { kind: 'cluster', name: cluster, href: link('cluster.html', { cluster }) };
   if (pools.trouble !== undefined) return { ...row, ...unknown(pools.trouble) };
   if (isPending(pools)) return { ...row, text: 'Waiting for the table…' };
-  const text = `A cluster with ${count(pools.value.length, 'pool')}`;
-  return [{ ...row, text }, ...pools.value.map((pool) => poolRow(cluster, pool))];
+  return [
+    { ...row, ...clusterState(members, pools.value.length) },
+    ...pools.value.map((pool) => poolRow(cluster, pool)),
+  ];
 }
 
-function poolRow(cluster, { name: pool, counts, paused, activity, trouble }) {
+/** A pool of functions has no members between its invocations, and its own row says whether tasks wait. */
+function clusterState({ value, trouble }, pools) {
+  if (trouble !== undefined) return unknown(trouble);
+  if (value === undefined) return { text: `A cluster with ${count(pools, 'pool')}` };
+  const { all, silent } = value;
+  const text = `A cluster with ${count(all - silent, 'live member')} and ${count(pools, 'pool')}`;
+  const detail = silent > 0 && `${count(silent, 'member')} without a heartbeat for a whole lease`;
+  if (all === silent && (silent > 0 || pools === 0)) return { text, detail, status: 'down' };
+  return { text, detail, ...(silent > 0 && { status: 'silent' }) };
+}
+
+function poolRow(cluster, { name: pool, counts, paused, activity, failingLanes, trouble }) {
   const isStuck = activity?.problem !== undefined && !isPaused(paused);
   const state = ['failed', 'dead'].find((one) => !isStuck && counts?.[one] > 0) ?? 'open';
   const row = { kind: 'pool', name: `${cluster}/${pool}`, href: tasksUrl({ cluster, pool, state }) };
   if (trouble !== undefined) return { ...row, ...unknown(trouble) };
   const detail = `${describeActivity(activity)} ${describePause(paused)}`.trim();
-  return { ...row, ...poolStatus({ counts, paused, activity }), detail };
+  return { ...row, ...poolStatus({ counts, paused, activity, failingLanes }), detail };
 }
 
 function cellsCard(tables) {

@@ -13,8 +13,11 @@ const PROBLEMS = {
 const plural = (n, noun, isMore) =>
   `${n.toLocaleString('en-US')}${isMore ? '+' : ''} ${noun}${n === 1 && !isMore ? '' : 's'}`;
 
+export const describeFailingLanes = (n) => plural(n, 'failing lane');
+
 /** `status` is the mark. A pause explains why tasks wait, so it hides that problem. */
-export function poolStatus({ counts, paused, activity }) {
+export function poolStatus({ counts, paused, activity, failingLanes = 0 }) {
+  if (failingLanes > 0) return { status: 'down', text: describeFailingLanes(failingLanes) };
   const failures = describeFailures(counts);
   const problem = isPaused(paused) ? undefined : PROBLEMS[activity?.problem];
   const status = failures || problem ? 'down' : isPaused(paused) ? 'draining' : 'up';

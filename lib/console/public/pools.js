@@ -1,5 +1,6 @@
 /** Renders a cluster's pools: each worker's lanes and open tasks. */
 import { byId, element, setText } from './format.js';
+import { describeFailingLanes } from './pool-status.js';
 import { describeFailures, describePause, tasksUrl } from './task-counts.js';
 import { moment, span } from './units.js';
 
@@ -44,9 +45,15 @@ function newCard(name) {
   return card;
 }
 
+/** A pool has either failing lanes or failed tasks. @returns an empty string if it has neither */
+export function describePoolFailures({ counts, lanes }) {
+  const failing = lanes.filter(({ isFailing }) => isFailing).length;
+  return failing > 0 ? describeFailingLanes(failing) : describeFailures(counts);
+}
+
 /** The link to the tasks page, which names the failures if there are any. */
-function showFailures(link, cluster, { name, counts }) {
-  const failures = describeFailures(counts);
+function showFailures(link, cluster, { name, counts, lanes }) {
+  const failures = describePoolFailures({ counts, lanes });
   const state = ['failed', 'dead'].find((one) => counts?.[one] > 0) ?? 'open';
   link.href = tasksUrl({ cluster, pool: name, state });
   link.toggleAttribute('data-bad', failures !== '');
@@ -134,6 +141,8 @@ function showRow(row, lanes, all) {
   const moving = lanes.filter(({ isMoving }) => isMoving).length;
   const parts = [`${lanes.length} ${lanes.length === 1 ? 'lane' : 'lanes'}`, `${open.toLocaleString('en-US')} open`];
   if (moving > 0) parts.push(`${moving} moving`);
+  const failing = lanes.filter(({ isFailing }) => isFailing).length;
+  if (failing > 0) parts.push(`${failing} failing`);
   setText(row.querySelector('small'), parts.join(', '));
 }
 

@@ -1,6 +1,7 @@
 /** The tasks page: a pool's open, failed and dead tasks, and the buttons that operate them and the pool. */
 
 import { confirm, isActing, sendAction, setSubject } from './actions.js';
+import { showFailingLanes } from './failing-lanes.js';
 import { byId, element, enable, onPress, setText, setTitle } from './format.js';
 import { startPolling } from './poll.js';
 import { describeActivity, poolStatus } from './pool-status.js';
@@ -44,6 +45,7 @@ const refresh = startPolling({
     const view = last?.tasks;
     drawnAt = now;
     showSummary(view, now, why);
+    showFailingLanes(view?.failing);
     showList(view?.state === query.state ? view : undefined);
     task = view?.key === query.key ? view?.task : undefined;
     showTask(query.key, task);
@@ -77,7 +79,7 @@ function go(changes) {
 
 function showSummary(view, now, trouble) {
   const failures = describeFailures(view?.counts);
-  const { status, text: headline } = poolStatus(view ?? {});
+  const { status, text: headline } = poolStatus({ ...view, failingLanes: view?.failing?.count });
   const seen = view === undefined ? 'Unknown' : `Unknown. Last seen ${moment(view.readAt)}: ${headline}`;
   const isKnown = trouble === undefined && view !== undefined;
   byId('summary').dataset.state = !isKnown ? 'unknown' : status === 'up' ? 'led' : 'vacant';

@@ -52,7 +52,7 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
   test("shows members by zone, the registrar, the brake and each pool's lanes, and escapes all text", async () => {
     const page = await open();
     expect(await page.textContent('#headline')).toBe('7 members');
-    expect(await page.textContent('#why')).toMatch(/^3 up, 1 starting, 1 draining, 1 down, 1 silent\. Many members/);
+    expect(await page.textContent('#why')).toMatch(/^3 up, 1 starting, 1 draining, 1 down, 1 silent\. .* Many members/);
     expect(await page.textContent('#why')).toContain('Pool stuck cannot be read.');
     expect(await page.textContent('#registrar')).toMatch(/^web-1, since/);
     expect(await page.textContent('#brake')).toBe('on');
@@ -72,6 +72,21 @@ describe.skipIf(chromium === undefined)('the page of a cluster', () => {
     expect(await page.textContent('[data-owner="web-1"] small')).toMatch(/^\d+ lanes, [\d,]+ open/);
     expect(await page.locator('main img').count()).toBe(0);
     expect(await page.title()).toBe('Cluster shop – Tenure');
+  });
+
+  test('lists the departures, and names only a member that was lost lately', async () => {
+    const page = await open();
+    expect(await page.textContent('#why')).toMatch(/silent\. <img.*> crashed at [\d: -]+Z\. Many/);
+    expect(await page.textContent('#why')).toContain('Pool invoices has 1 failing lane.');
+    expect(await page.locator('#departures tbody tr').allTextContents()).toEqual([
+      expect.stringMatching(/^<img.*crashedIts guardian.*\dZ$/),
+      expect.stringMatching(/^web-8.*left/),
+      expect.stringMatching(/^web-7.*expiredIts heartbeats stopped.*\dZ$/),
+      expect.stringMatching(/^web-6.*unknown$/),
+    ]);
+    read = () => ({ ...sampleCluster(), departures: { trouble: 'The log is malformed.' } });
+    await page.waitForSelector('#departures-note:text("The log is malformed.")');
+    expect(await page.textContent('#headline')).toBe('7 members');
   });
 
   test('lanes that move are marked', async () => {

@@ -26,6 +26,14 @@ export function sampleCluster(turn = 0): ClusterView {
       member(HOSTILE, HOSTILE, { address: HOSTILE }),
       member('alone', undefined),
     ],
+    departures: {
+      value: [
+        { member: member(HOSTILE, undefined), why: 'expired', crashed: true, at: now - 5_000 },
+        { member: member('web-8', undefined), why: 'left', crashed: false, at: now - 6_000 },
+        { member: member('web-7', undefined), why: 'expired', crashed: false, at: now - 3_600_000 },
+        { member: member('web-6', undefined), why: 'expired', crashed: false, at: undefined },
+      ],
+    },
     unreadable: 1,
     registrar: { id: 'web-1', since: now - 60_000 },
     brake: true,
@@ -39,6 +47,8 @@ function pool(turn: number, now: number): PoolView {
     number,
     owner: number % 30 === 17 ? undefined : workers[(number + (number < 8 ? turn : 0)) % 3],
     isMoving: number % 20 === 7,
+    isFailing: number === 9,
+    isHung: false,
     open: number,
     isMore: number === 63,
     oldestMs: number * 100,

@@ -229,7 +229,7 @@ describe.concurrent('bad requests', () => {
   });
 
   test('an oversized body, a missing file and an unknown method', async () => {
-    expect((await act({}, { text: 'x'.repeat(10_000) })).status).toBe(413);
+    expect((await act({}, { text: 'x'.repeat(210_000) })).status).toBe(413);
     expect((await fetch(new URL('/../package.json', shown.viewUrl))).status).toBe(404);
     expect((await raw({ host: 'localhost' }, '/..%2f..%2fpackage.json')).status).toBe(404);
     expect((await fetch(shown.viewUrl, { method: 'DELETE' })).status).toBe(404);

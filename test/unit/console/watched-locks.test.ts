@@ -101,3 +101,34 @@ test('seldom asks for an index that the table lacks', async () => {
   const { poll, queries } = stubTable(1, () => [once('scanned', 'started')]);
   expect([(await poll(100)).value!.keys.length, queries()]).toEqual([1, 1]);
 });
+
+test('counts the unresolved keys that it omits, but not the running ones', async () => {
+  const running = (key: string) => leaseItem(`r${key}`, 'once', { state: { S: 'started' }, holder: { S: 'ada' } });
+  const { poll } = stubTable(1, () => [...many(230, (key) => once(key, 'started')), ...many(5, running)]);
+  expect((await poll(1)).value).toMatchObject({ keys: { length: 200 }, omitted: { keys: 35, unresolved: 30 } });
+});
+
+test('lists a revoked holder only until its lease has run out', async () => {
+  const revoked = (key: string, agoMs: number) =>
+    leaseItem(key, 'mutex', { reason: { S: 'revoked' }, renewedAt: N(Date.now() - agoMs) });
+  const { poll } = stubTable(1, () => [revoked('recent', 500_000), revoked('old', 600_000)]);
+  expect((await poll(1)).value!.held).toMatchObject([{ key: 'recent', state: 'revoked' }]);
+});
+
+test('keeps the last list while the table fails', async () => {
+  let isDown = false;
+  const { poll } = stubTable(1, () => {
+    if (isDown) throw Object.assign(new Error('Slow down.'), { name: 'ThrottlingException' });
+    return [held('a')];
+  });
+  await poll(1);
+  isDown = true;
+  expect(await poll(60)).toMatchObject({ trouble: expect.stringContaining('cannot be read'), value: { held: [{}] } });
+});
+
+test("marks a key on which another process's operator waits, also if the index has it", async () => {
+  const [waited, other] = [once('waited', 'started'), once('other', 'started')];
+  const { poll } = stubTable(1, () => [{ ...waited, waiter: { S: 'an-operator' } }, other], [waited, other]);
+  const { keys } = (await poll(1)).value!;
+  expect(keys.filter(({ hasWaiter }) => hasWaiter).map(({ key }) => key)).toEqual(['waited']);
+});

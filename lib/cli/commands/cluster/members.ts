@@ -1,7 +1,8 @@
-/** `tenure members <cluster>`: lists the members, or follows membership changes with --watch. */
-import type { Command } from 'commander';
+/** `tenure members <cluster>`: lists the members, the latest departures with --departed, or each change with --watch. */
+import { type Command, Option } from 'commander';
 import { formatDuration } from '../../../base/durations.js';
 import { plainText } from '../../../base/plain-text.js';
+import { type Departure, DepartureReader, MAX_DEPARTURES } from '../../../tasks/cluster/departures.js';
 import type { Member, MemberChange, Override } from '../../../tasks/cluster/index.js';
 import { MAX_REASON_BYTES } from '../../../tasks/cluster/override.js';
 import type { CommandCall, ToAction } from '../../command.js';
@@ -12,6 +13,7 @@ import { terminationSignal } from '../../process/termination.js';
 
 interface MembersOptions {
   readonly watch?: boolean;
+  readonly departed?: boolean;
 }
 
 export function registerMembers(program: Command, toAction: ToAction): void {
@@ -21,11 +23,22 @@ export function registerMembers(program: Command, toAction: ToAction): void {
     .description('Lists the members that hold a lease, and any operator overrides.')
     .argument('<cluster>', 'the cluster name')
     .option('--watch', 'print each join, change and departure until Ctrl-C')
+    .addOption(
+      new Option(
+        '--departed',
+        `list up to ${MAX_DEPARTURES} of the latest departures, with their time and reason: left, crashed, expired or superseded`,
+      ).conflicts('watch'),
+    )
     .addHelpText(
       'after',
-      `\nExamples:\n  $ tenure members shop\n  $ tenure members shop --watch\n  $ tenure members shop --json | jq -r '.[] | select(.status == "up") | .address'`,
+      `\nExamples:\n  $ tenure members shop\n  $ tenure members shop --watch\n  $ tenure members shop --departed\n  $ tenure members shop --json | jq -r '.[] | select(.status == "up") | .address'`,
     )
-    .action(toAction<MembersOptions>((call) => (call.options.watch ? watch(call) : list(call))));
+    .action(toAction<MembersOptions>((call) => handlerOf(call.options)(call)));
+}
+
+function handlerOf(options: MembersOptions): (call: CommandCall<object>) => Promise<number> {
+  if (options.departed) return listDeparted;
+  return options.watch ? watch : list;
 }
 
 const HEAD = ['ID', 'STATUS', 'ADDRESS', 'ZONE', 'FOR', 'METADATA'];
@@ -53,6 +66,27 @@ function overrideLine({ id, status, why, setAt }: Override, members: readonly Me
   const ago = setAt === undefined ? '' : ` ${formatDuration(Math.max(0, Date.now() - setAt))} ago`;
   const reason = why === undefined ? '.' : `: ${plainText(why, MAX_REASON_BYTES)}`;
   return `An operator set ${plainText(id, MAX_COLUMN_CHARS)}${absent} to ${status}${ago}${reason}`;
+}
+
+async function listDeparted(call: CommandCall<object>): Promise<number> {
+  const { args, connection, options, print, note, json, style } = call;
+  await using cluster = await connection.cluster(args[0]!);
+  const departures = await new DepartureReader(cluster.context).read();
+  if (options.json) json(departures);
+  else if (departures.length === 0) {
+    note(
+      `Cluster ${cluster.name} has logged no recent departure in table ${connection.tableName} ${connection.place}.`,
+    );
+  } else {
+    const head = ['ID', 'REASON', 'LOGGED', 'ADDRESS', 'ZONE'];
+    for (const line of asTable(head, departures.map(departureRow), style)) print(line);
+  }
+  return EXIT.done;
+}
+
+function departureRow({ member: { id, address = '-', zone = '-' }, why = 'expired', crashed, at }: Departure): string[] {
+  const time = at === undefined ? '-' : new Date(at).toISOString();
+  return [id, crashed ? 'crashed' : why, time, address, zone].map((text) => plainText(text, MAX_COLUMN_CHARS));
 }
 
 async function watch({ args, connection, options, print, note, json, style }: CommandCall<object>): Promise<number> {

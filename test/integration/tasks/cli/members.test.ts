@@ -60,6 +60,22 @@ describe.concurrent('members', () => {
     expect((await cli.runInProcess(['members', 'no such name'])).code).toBe(2);
   });
 
+  test('--departed lists who has left, when and why', async ({ cli, scene }) => {
+    const departed = (...flags: string[]) => cli.runInProcess(['members', scene.name, '--departed', ...flags]);
+    const cluster = await clusterOf(scene, WEB);
+    expect(await departed()).toMatchObject({ code: 0, out: '', err: expect.stringContaining('no recent departure') });
+    const before = Date.now();
+    await (await cluster.join({ id: 'web-2', zone: 'b' })).leave();
+    const [first] = await until('the departure', async () => {
+      const found = JSON.parse((await departed('--json')).out);
+      return found.length > 0 && found;
+    });
+    expect(first).toMatchObject({ member: { id: 'web-2' }, why: 'left', crashed: false });
+    expect(first.at).toBeGreaterThanOrEqual(before);
+    expect((await departed()).out).toMatch(/^ID +REASON +LOGGED +ADDRESS +ZONE\nweb-2 +left +\S+Z +- +b\n$/);
+    expect((await departed('--watch')).code).toBe(2);
+  });
+
   test('--watch prints each change until it is interrupted', async ({ cli, scene }) => {
     const cluster = await clusterOf(scene, WEB);
     const watch = cli.start(['members', scene.name, '--watch']);
