@@ -4,31 +4,15 @@ import { commandWith, quoted } from '../base/shell.js';
 import type { LaneView, Workforce } from '../tasks/workforce/index.js';
 import { useOfPlan } from '../tasks/workforce/lanes/pool-use.js';
 import { tableTrouble } from './table-trouble.js';
+import type { FailingLane, FailingLanes } from './tasks-view.js';
 
 /** Each listed lane takes two reads. */
 const MAX_LISTED = 10;
 const MAX_CHECKPOINT_CHARS = 500;
 
-export interface FailingLane extends Pick<LaneView, 'number' | 'owner' | 'isHung'> {
-  /** As JSON, and shortened if it is long. Undefined if there is none, or if it cannot be read. */
-  readonly checkpoint?: string | undefined;
-  /** Why the checkpoint cannot be read. */
-  readonly trouble?: string;
-  /**
-   * - `advance` adds one to a checkpoint that is a whole number.
-   * - `replace` has a placeholder for the new checkpoint.
-   * - `read` prints a checkpoint that the page cannot show.
-   * - `evict` moves the lanes of a hung lane's owner.
-   */
-  readonly remedy: 'advance' | 'replace' | 'read' | 'evict';
-  readonly command: string;
-}
-
-export interface FailingLanes {
-  /** The number of failing or hung lanes. */
-  readonly count: number;
-  /** The first of them. */
-  readonly listed: readonly FailingLane[];
+/** By the last plan that was read. */
+export function runsShards({ context: { plans } }: Workforce): boolean {
+  return plans.lastSeen !== undefined && useOfPlan(plans.lastSeen) === 'shards';
 }
 
 /** Takes a query per lane only if a worker has reported a failure. @throws TenureError */

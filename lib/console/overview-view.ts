@@ -35,6 +35,7 @@ export interface PoolSummary {
   readonly counts?: FailureCounts;
   readonly paused?: PauseView;
   readonly activity?: PoolActivity;
+  readonly runsShards?: boolean;
   /** The number of failing or hung lanes. */
   readonly failingLanes?: number;
   readonly trouble?: string;

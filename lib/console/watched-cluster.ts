@@ -12,7 +12,7 @@ import { listPools, Workforce } from '../tasks/workforce/index.js';
 import { assignerElectionOf } from '../tasks/workforce/lanes/assigner-channel.js';
 import { countFailures } from '../tasks/workforce/overview.js';
 import type { ClusterView, LeaderView, PoolView } from './cluster-view.js';
-import { failingLanes } from './failing-lanes.js';
+import { failingLanes, runsShards } from './failing-lanes.js';
 import type { MemberCounts, PoolSummary } from './overview-view.js';
 import { readPause } from './pause-view.js';
 import { Sample } from './sample.js';
@@ -187,7 +187,7 @@ export class WatchedCluster {
         pool.activityAmong([...this.poolCounts.values()].reduce((sum, count) => sum + count)),
       ]);
       const failing = activity.workers.live > 0 ? await failingLanes(pool.workforce) : [];
-      return { name, counts, paused, activity, failingLanes: failing.length };
+      return { name, counts, paused, activity, runsShards: runsShards(pool.workforce), failingLanes: failing.length };
     } catch (error) {
       return { name, trouble: tableTrouble(error, tableName, 'the permissions of pool-operator') };
     }

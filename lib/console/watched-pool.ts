@@ -7,7 +7,7 @@ import { reasonOf } from '../tasks/workforce/tasks/explain.js';
 import { readWorkers } from '../tasks/workforce/worker-liveness.js';
 import { ActivityTracker } from './activity-tracker.js';
 import { ImpossibleAction, type TaskAction } from './console-source.js';
-import { readFailingLanes } from './failing-lanes.js';
+import { readFailingLanes, runsShards } from './failing-lanes.js';
 import { readPause } from './pause-view.js';
 import { actOnPool, wasDismissed } from './pool-actions.js';
 import {
@@ -108,6 +108,7 @@ export class WatchedPool {
       counts,
       paused,
       activity,
+      runsShards: runsShards(this.workforce),
       failing,
       rows,
       next: list.cursor,

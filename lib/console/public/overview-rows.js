@@ -126,13 +126,13 @@ function clusterState({ value, trouble }, pools) {
   return { text, detail, ...(silent > 0 && { status: 'silent' }) };
 }
 
-function poolRow(cluster, { name: pool, counts, paused, activity, failingLanes, trouble }) {
+function poolRow(cluster, { name: pool, counts, paused, activity, runsShards, failingLanes, trouble }) {
   const isStuck = activity?.problem !== undefined && !isPaused(paused);
   const state = ['failed', 'dead'].find((one) => !isStuck && counts?.[one] > 0) ?? 'open';
   const row = { kind: 'pool', name: `${cluster}/${pool}`, href: tasksUrl({ cluster, pool, state }) };
   if (trouble !== undefined) return { ...row, ...unknown(trouble) };
-  const detail = `${describeActivity(activity)} ${describePause(paused)}`.trim();
-  return { ...row, ...poolStatus({ counts, paused, activity, failingLanes }), detail };
+  const detail = `${describeActivity(activity, runsShards)} ${describePause(paused)}`.trim();
+  return { ...row, ...poolStatus({ counts, paused, activity, runsShards, failingLanes }), detail };
 }
 
 function cellsCard(tables) {

@@ -16,14 +16,20 @@ const plural = (n, noun, isMore) =>
 export const describeFailingLanes = (n) => plural(n, 'failing lane');
 
 /** `status` is the mark. A pause explains why tasks wait, so it hides that problem. */
-export function poolStatus({ counts, paused, activity, failingLanes = 0 }) {
-  if (failingLanes > 0) return { status: 'down', text: describeFailingLanes(failingLanes) };
+export function poolStatus({ counts, paused, activity, runsShards, failingLanes = 0 }) {
+  if (runsShards) return shardsStatus(activity.workers, failingLanes);
   const failures = describeFailures(counts);
   const problem = isPaused(paused) ? undefined : PROBLEMS[activity?.problem];
   const status = failures || problem ? 'down' : isPaused(paused) ? 'draining' : 'up';
   if (isPaused(paused)) return { status, text: `Paused${failures && `, with ${failures}`}` };
   if (problem) return { status, text: `${problem}${failures && `. Also ${failures}`}` };
   return { status, text: failures || 'No failed or dead tasks' };
+}
+
+function shardsStatus({ live }, failingLanes) {
+  if (live === 0) return { status: 'down', text: 'No worker owns its lanes' };
+  if (failingLanes > 0) return { status: 'down', text: describeFailingLanes(failingLanes) };
+  return { status: 'up', text: 'No lane is failing' };
 }
 
 function describeWorkers({ live, ready, unconfirmed, dead }) {
@@ -36,7 +42,8 @@ function describeWorkers({ live, ready, unconfirmed, dead }) {
 }
 
 /** Whole sentences about the workers and the backlog. */
-export function describeActivity({ workers, due, isMore, oldestMs }) {
+export function describeActivity({ workers, due, isMore, oldestMs }, runsShards) {
+  if (runsShards) return `${describeWorkers(workers)}.`;
   const backlog = due === 0 ? 'No task is due.' : `${plural(due, 'task', isMore)} due or running.`;
   const oldest = oldestMs === undefined ? '' : ` The oldest has waited for ${span(oldestMs)}.`;
   return `${describeWorkers(workers)}. ${backlog}${oldest}`;

@@ -89,7 +89,8 @@ function showSummary(view, now, trouble) {
   const notes = [describePause(view?.paused), failures && meaning];
   setText(byId('why'), trouble ?? notes.filter(Boolean).join(' '));
   if (view === undefined) return;
-  setText(byId('activity'), describeActivity(view.activity));
+  setText(byId('activity'), describeActivity(view.activity, view.runsShards));
+  document.body.toggleAttribute('data-shards', view.runsShards === true);
   for (const state of ['open', 'failed', 'dead']) setText(byId(`count-${state}`), countOf(view.counts, state));
   setText(byId('read'), `${moment(view.readAt)}, ${span(now - view.readAt)} ago`);
 }

@@ -102,6 +102,7 @@ describe.skipIf(chromium === undefined)('the page of a pool of shards', () => {
     expect(await page.textContent(lane(3))).toMatch(/no checkpoint.*shop\/feed\/3 NEW_VALUE --table/);
     expect(await page.textContent(lane(4))).toMatch(/is hung on ada.*tenure member down shop ada --table/);
     expect(await page.textContent(lane(4))).not.toContain('skip');
+    expect([await page.isVisible('#pause'), await page.isVisible('#states')]).toEqual([false, false]);
     expect(await page.locator('main img').count()).toBe(0);
     expect(await axeViolations(page)).toEqual([]);
     expect((await badContrasts(page)).bad).toEqual([]);

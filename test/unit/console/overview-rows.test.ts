@@ -26,3 +26,13 @@ test('counts the unresolved keys that the list omits', () => {
   const locks = { value: { held: 0, silent: 0, unknown: 200, malformed: 0, scan: 'complete', omitted, at: 0 } };
   expect(rowsOf('locks', { locks })).toMatchObject([{ counted: '230 unresolved keys' }]);
 });
+
+test.each([
+  [true, 1, 'up', 'No lane is failing'],
+  [true, 0, 'down', 'No worker owns its lanes'],
+  [false, 0, 'up', 'No failed or dead tasks'],
+])('a pool (shards: %s) with %i live workers is %s', (runsShards, live, status, text) => {
+  const pool = { name: 'feed', runsShards, activity: { workers: { live, ready: live }, due: 0 } };
+  const clusters = [{ name: 'shop', members: {}, pools: { value: [pool] } }];
+  expect(rowsOf('pools', { clusters })[1]).toMatchObject({ status, text });
+});

@@ -84,7 +84,12 @@ async function listDeparted(call: CommandCall<object>): Promise<number> {
   return EXIT.done;
 }
 
-function departureRow({ member: { id, address = '-', zone = '-' }, why = 'expired', crashed, at }: Departure): string[] {
+function departureRow({
+  member: { id, address = '-', zone = '-' },
+  why = 'expired',
+  crashed,
+  at,
+}: Departure): string[] {
   const time = at === undefined ? '-' : new Date(at).toISOString();
   return [id, crashed ? 'crashed' : why, time, address, zone].map((text) => plainText(text, MAX_COLUMN_CHARS));
 }
