@@ -174,7 +174,7 @@ async function overview(): Promise<void> {
   await until('three candidates', async () => (await cell.locator('#tree [data-kind="ephemeral"]').count()) === 3);
   await picture(cell, 'cell');
 
-  const all = await open(url, 680);
+  const all = await open(url, 880);
   await all
     .locator('#cells-card')
     .getByText(/^Served/)
