@@ -17,7 +17,15 @@ import { readSnapshot } from './snapshots.js';
 ignoreStalls();
 
 /** The additions that only a request which asks for them gets, written as `Office.zone` or `Problem.code = Moved`. */
-const ON_REQUEST: readonly string[] = [];
+const ON_REQUEST: readonly string[] = [
+  // Only the routes of a Once answer with these.
+  'Problem.code = ResultNotStored',
+  'Problem.code = OutcomeUnknown',
+  'Problem.code = InputMismatch',
+  'Problem.version',
+  'Problem.holder',
+  'Problem.term',
+];
 
 const leaseMs = 60_000;
 const waitMs = 25_000;
