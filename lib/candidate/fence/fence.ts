@@ -262,7 +262,8 @@ export class Fence {
     const { election, attempt } = this.scope;
     if (isTenureError(error, 'LeadershipLost')) {
       const { details } = error;
-      return details.election === election && details.reason === 'superseded' && details.fenceTerm === this.term;
+      const isOwn = details.election === election && details.term === this.term;
+      return isOwn && details.reason === 'superseded' && details.fenceTerm === this.term;
     }
     const { pk, sk } = this.#key();
     const fence = refusedItems(error).find((item) => plainOf(item.pk) === pk && plainOf(item.sk) === sk);

@@ -12,13 +12,14 @@ function cancelledBy(attempt: string, sk = 'fence') {
 }
 
 const lost = (details: object) =>
-  new TenureError('LeadershipLost', 'lost', { details: { election: 'feed', fenceTerm: 7, ...details } });
+  new TenureError('LeadershipLost', 'lost', { details: { election: 'feed', term: 7, fenceTerm: 7, ...details } });
 
 test.each([
   ['the fence with another owner', cancelledBy('operator'), true],
   ['a save that another owner has refused', lost({ reason: 'superseded' }), true],
   ['the fence with its own owner', cancelledBy('mine'), false],
   ["an item of the user's", cancelledBy('operator', 'order'), false],
+  ["an earlier term's save", lost({ reason: 'superseded', term: 6 }), false],
   ['a write that was never sent', lost({}), false],
 ])('%s', (_, error, isRefused) => {
   expect(fence.refused(error)).toBe(isRefused);

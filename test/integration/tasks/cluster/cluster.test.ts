@@ -164,7 +164,7 @@ describe.concurrent('discover', () => {
     (await seen.discover({ zone: 'east' }))!.failed();
     expect(await idsOf(seen, 4, 'east')).not.toContain('a');
     for (const zone of ['west', 'west']) (await seen.discover({ zone }))!.failed();
-    expect(new Set(await idsOf(seen, 5))).toEqual(new Set(['a', 'b', 'c', 'd', 'e'])); // better than none
+    expect(new Set(await idsOf(seen, 5))).toEqual(new Set(['a', 'b', 'c'])); // better than one that is starting or down
   });
 });
 
