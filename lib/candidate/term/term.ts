@@ -463,23 +463,24 @@ export class Term implements RenewalTarget {
 
   /** Waits until the next heartbeat is due, and holds that heartbeat back. */
   async #untilStandbysPoll(reason: ReleaseRequest['reason']): Promise<void> {
-    // After a challenge, the record already shows that a release is coming.
-    if (reason === 'closed' && !this.stopped.isSet) this.#writes.giveNotice(this.#refused);
-    await this.#holdBackHeartbeat(this.#releaseNow, this.stopped);
-  }
-
-  /** Work that has stopped before the standbys poll needs no notice, and so costs no write. */
-  async #giveNoticeIfSlow(): Promise<void> {
-    await this.#holdBackHeartbeat(this.#renewalsEnded);
-    if (!this.#renewalsEnded.isSet) this.#writes.giveNotice(this.#refused);
-  }
-
-  /** Resolves when that heartbeat is due. Standbys that know of the release poll often once it is missing. */
-  async #holdBackHeartbeat(...unless: ReadonlyLatch[]): Promise<void> {
     const { clock, timings } = this.context;
     const { dueMono } = this.#renewals;
+    // After a challenge, the record already shows that a release is coming.
+    if (reason === 'closed' && !this.stopped.isSet) this.#writes.giveNotice(this.#refused);
+    // Standbys that know of the release poll often once the heartbeat is missing.
     this.#renewals.postpone(dueMono + timings.renewMs / 2);
-    await sleep(clock, dueMono - clock.now().mono, ...unless);
+    await sleep(clock, dueMono - clock.now().mono, this.#releaseNow, this.stopped);
+  }
+
+  /**
+   * Gives notice just before the standbys poll. Work that has stopped by then needs none, and so costs no write. The
+   * heartbeat is not held back, because the work that is still stopping needs its lease.
+   */
+  async #giveNoticeIfSlow(): Promise<void> {
+    const { clock, timings } = this.context;
+    const leadMs = timings.renewMs / 30;
+    await sleep(clock, Math.max(leadMs, this.#renewals.dueMono - leadMs - clock.now().mono), this.#renewalsEnded);
+    if (!this.#renewalsEnded.isSet) this.#writes.giveNotice(this.#refused);
   }
 
   /** Asks the work to stop, and keeps renewing until it has. */

@@ -192,8 +192,8 @@ export class RecordWatcher {
     this.#observation = observation;
     if (isNewVersion) this.#wasAsked = asksForRelease(record?.challenger);
     if (this.#releaseDue?.term !== record?.term) this.#releaseDue = undefined;
-    // The reply to this heartbeat has shown the leader our challenge, so its work is stopping.
-    if (isNewVersion && asksForHandOver(record?.challenger, this.context.id))
+    // The leader has given notice, or the reply to this heartbeat has shown it our challenge, so its work is stopping.
+    if (isNewVersion && (isNotice(record?.challenger) || asksForHandOver(record?.challenger, this.context.id)))
       this.#releaseDue ??= { term: record!.term, since: sent.mono };
     if (record?.holder === undefined) {
       this.#phase = undefined;
