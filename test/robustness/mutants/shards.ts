@@ -355,7 +355,7 @@ export const SHARD_MUTANTS: readonly Mutant[] = [
   {
     number: 2446,
     name: 'discover() falls back to members that are down',
-    breaks: 'a draining member is the last resort',
+    breaks: 'a member that has failed comes before a starting one',
     patches: [directory("member.status !== 'down'", 'member')],
     by: { scenario: 'no member is up' },
   },
