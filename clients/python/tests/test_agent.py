@@ -32,7 +32,7 @@ def test_a_candidate_sends_only_the_options_that_it_was_given(options: dict[str,
 
 def test_a_pool_pauses_replaces_reschedules_and_postpones(caplog: pytest.LogCaptureFixture) -> None:
     pool, seen = Pool(os.environ["ELECTION_API"], "shop/sums"), []
-    assert pool.submit(1, "a") is False  # the servers have submitted it, with a delay of an hour
+    assert not pool.submit(1, "a")  # the servers have submitted it, with a delay of an hour
 
     def handler(payload: int) -> None:
         seen.append(payload)

@@ -36,7 +36,8 @@ def test_every_exception_is_pickled_with_its_attributes_and_its_public_name() ->
     given = {Problem: (409, {"code": "Held", "detail": "taken"}), Postpone: (5,), Unavailable: (OSError("refused"),)}
     public = [value for name, value in sorted(vars(tenure).items()) if name[0] != "_"]
     kinds = [kind for kind in public if isinstance(kind, type) and issubclass(kind, Exception)]
-    assert kinds == [LockLost, LockTimeout, LockUnavailable, Postpone, Problem, Unavailable]
+    of_once = {tenure.InputMismatch, tenure.OutcomeUnknown, tenure.ResultNotStored}
+    assert set(kinds) == {LockLost, LockTimeout, LockUnavailable, Postpone, Problem, Unavailable, *of_once}
     for kind in kinds:
         error = kind(*given.get(kind, ["text"]))
         error.holder = "other"

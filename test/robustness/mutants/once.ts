@@ -186,16 +186,16 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
   {
     number: 2508,
     name: 'over HTTP, a call whose start has expired may not start again',
-    breaks: 'although no work had an effect',
+    breaks: 'unstarted work may start',
     patches: [routes('safeToRepeat || isOwn', 'safeToRepeat')],
-    by: HTTP_WORLD,
+    by: route('whose reply was lost starts again'),
   },
   {
     number: 2509,
     name: 'over HTTP, giving up does not cancel a start in flight',
-    breaks: 'a late copy of start has changed the key',
+    breaks: 'a late start blocks nothing',
     patches: [routes('!isOwn && request.hadNoEffect', 'false')],
-    by: HTTP_WORLD,
+    by: route('after its call has given up'),
   },
   {
     number: 2510,

@@ -116,3 +116,21 @@ test('after a completion, only its transaction stores the result', async () => {
   const { code } = await post('finish', { attempt, term, inTransaction: true });
   expect(code, 'only the transaction counts').toBe('OutcomeUnknown');
 });
+
+test('a call whose reply was lost starts again, although a duplicate has ended its lease', async () => {
+  const { sim, post, started } = scene();
+  const { attempt: first } = await started();
+  await post('start', NEVER);
+  await sim.pass(11_000);
+  expect((await post('start', NEVER)).code).toBe('OutcomeUnknown');
+  const { attempt } = await post('start', { ...NEVER, attempt: first });
+  expect((await post('start', { ...NEVER, attempt })).state, 'unstarted work may start').toBe('started');
+});
+
+test('a start that arrives after its call has given up starts nothing', async () => {
+  const { post } = scene();
+  const { attempt } = await post('start', NEVER);
+  await post('fail', { attempt, hadNoEffect: true });
+  await post('start', { ...NEVER, attempt });
+  expect((await post('start', NEVER)).state, 'a late start blocks nothing').toBe('ready');
+});
