@@ -15,4 +15,17 @@ export interface Price {
   readonly heading: string;
 }
 
-export const PRICES: readonly Price[] = [];
+const poolsOf = (input: string): number => input.match(/\bpool: /g)?.length ?? 0;
+
+const FAILING_LANES = {
+  family: 'surrounded apps',
+  example: 1,
+  reason: 'Each pool has the alarm lanesFailing, without which a broken worker looks healthy.',
+  heading: 'Shards and discovery',
+};
+
+export const PRICES: readonly Price[] = [
+  { ...FAILING_LANES, facts: ['alarms', 'billed alarm metrics', 'custom metrics that are read'], allowance: poolsOf },
+  // An alarm that notifies a function also needs the permission to invoke it.
+  { ...FAILING_LANES, facts: ['resources'], allowance: (input) => 2 * poolsOf(input) },
+];
