@@ -26,19 +26,27 @@ export class OutcomeCheck {
   /** By key. Undefined until a check has succeeded. */
   #sightings: Map<string, Sighting> | undefined;
 
+  /** Whether the last check found a try that had outlasted the one before. */
+  #wasBlocked = false;
+
   constructor(private readonly table: Required<IndexedTable>) {}
 
   async run(): Promise<BlockedKeys> {
     const { unknown, malformed }: BlockedKeys = { unknown: [], malformed: [] };
     const sightings = new Map<string, Sighting>();
+    let isBlocked = false;
     for await (const one of unfinishedKeys(this.table, (error) => malformed.push(error))) {
       const now = this.table.tableTime();
       const sighting = this.#sightingOf(one, now);
       sightings.set(one.found.key, sighting);
-      if (now >= sighting.deadAt) unknown.push({ ...one.found, state: 'unknown' });
+      isBlocked ||= now >= sighting.deadAt;
+      // An alarm that is on must not clear between the settling of one key and the second sight of another.
+      const bridges = this.#wasBlocked && one.lease.holder === undefined;
+      if (now >= sighting.deadAt || bridges) unknown.push({ ...one.found, state: 'unknown' });
       if (unknown.length + malformed.length >= MAX_COUNTED_KEYS) break;
     }
     this.#sightings = sightings;
+    this.#wasBlocked = isBlocked;
     return { unknown, malformed };
   }
 

@@ -34,7 +34,7 @@ test("every name in the runbook's commands can be found in a stack of the user's
 test('the way back from a cell defines the variables of its commands', () => {
   const section = sectionOf('leave');
   const defined = sectionOf('leave-variables').match(/(?<=`)[A-Z_]+(?=`)/g);
-  expect(new Set(section.match(/(?<=\$)[A-Z_]+/g))).toEqual(new Set(defined));
+  expect(new Set(section.match(/(?<=\$\{?)[A-Z_]+/g))).toEqual(new Set(defined));
 });
 
 test('the table of settings lists exactly the settings of the app', () => {

@@ -48,6 +48,8 @@ test.each<[string, (minute: number) => Item[], number[]]>([
   ['a crash on a fast clock', () => [started('a', { renewedAt: START + DAY })], [0, 1, 1, 1]],
   ['work that has thrown, until it is settled', (n) => (n === 1 || n === 2 ? [thrown('a')] : []), [0, 0, 1, 0]],
   ['other work that has thrown each minute, and is retried', (n) => (n > 0 ? [thrown(`${n}`)] : []), [0, 0, 0, 0]],
+  ['one key after another', (n) => [thrown(n === 0 ? 'a' : 'b')], [1, 1, 1, 1]],
+  ['retried work after a settled key', (n) => [thrown(`${n}`)], [1, 1, 0, 0]],
   ['a crash whose lease a duplicate ends', (n) => [n < 2 ? started('a') : thrown('a')], [0, 1, 1, 1]],
   ['a malformed record beside another key', () => [{ ...started('a'), term: { S: 'x' } }, thrown('b')], [2, 2, 2, 2]],
 ])('%s', async (_, itemsAt, expected) => {

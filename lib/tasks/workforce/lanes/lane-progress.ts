@@ -44,7 +44,8 @@ export class LaneProgress {
     this.#hasProgressed = () => checkpoint() !== startedFrom || ranMs() >= proofMs;
     return (hasFailed) => {
       if (!hasFailed || this.#hasProgressed()) this.#failures = 0;
-      const longestMs = this.#failures === 0 ? 0 : this.#failedAfterMs;
+      // The first failure may have ended a long, healthy call, so it counts only for the call after it.
+      const longestMs = this.#failures <= 1 ? 0 : this.#failedAfterMs;
       if (hasFailed) this.#failures += 1;
       this.#failedAfterMs = hasFailed ? Math.max(longestMs, ranMs()) : 0;
       this.#hasProgressed = () => false;
