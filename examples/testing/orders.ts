@@ -1,4 +1,5 @@
 /** Code that takes a lock for each order. It gets its locks from its caller, so a test can pass simulated ones. */
+// #region testing-orders
 import type { Lock } from 'tenure/recipes';
 
 // In production, `lockOf` is (key) => new Mutex({ name: 'orders', key, tableName }).
@@ -8,3 +9,4 @@ export async function shipOrder(lockOf: (key: string) => Lock, order: string, sh
   await ship();
   return 'shipped';
 }
+// #endregion
