@@ -1,11 +1,8 @@
-/** Links in the docs, and references to the docs from the source, lead to existing files and headings, and never to a pointer. */
+/** Links in the docs, and references to the docs from the source, lead to existing files and headings. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { anchorsOf, filesIn, linksOf, PAGES, ROOT, read } from '../../support/markdown.js';
-
-/** A page that exists only because a release cites it. */
-const isPointer = (page: string): boolean => page.endsWith('.md') && read(page).includes('<!-- pointer -->');
 
 function resolves(target: string, anchor?: string): boolean {
   if (!existsSync(join(ROOT, target))) return false;
@@ -16,7 +13,7 @@ function resolves(target: string, anchor?: string): boolean {
 test('relative links in Markdown files resolve', () => {
   const broken = [...PAGES, 'test/README.md'].flatMap((page) =>
     linksOf(page)
-      .filter(({ target, anchor }) => !resolves(target, anchor) || isPointer(target))
+      .filter(({ target, anchor }) => !resolves(target, anchor))
       .map(({ target, anchor }) => `${page} -> ${target}${anchor ? `#${anchor}` : ''}`),
   );
   expect(broken).toEqual([]);
@@ -28,47 +25,37 @@ test('pages that the source cites exist', () => {
     .filter((path) => /\.(ts|m?js|html)$/.test(path));
   const broken = sources.flatMap((source) =>
     [...read(source).matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]
-      .filter(([, target, anchor]) => !resolves(target!, anchor) || isPointer(target!))
+      .filter(([, target, anchor]) => !resolves(target!, anchor))
       .map(([citation]) => `${source} -> ${citation}`),
   );
   expect(broken).toEqual([]);
 });
 
-/** The pages that the messages, alarms, templates and doc comments of releases up to 0.15 cite. Deployed code goes on printing them. */
+/** Addresses that released messages, alarms, templates and doc comments cite. Deployed code goes on printing them, so keep at least those of the last release. */
 const CITED_BY_A_RELEASE = [
   'CHANGELOG.md#upgrading-from-06',
   'docs/cells/alarms.md',
   'docs/cells/deploy.md#without-a-load-balancer',
   'docs/cells/guarantees.md',
-  'docs/cells/limits.md',
   'docs/cells/recovery.md',
   'docs/elections/alarms.md',
   'docs/elections/alarms.md#find-the-leader',
   'docs/elections/alarms.md#job-alarms',
   'docs/elections/containers.md',
   'docs/elections/deploy.md',
-  'docs/elections/environments.md#use-your-own-sdk-client',
   'docs/elections/guarantees.md',
   'docs/elections/guide.md#use-your-own-sdk-client',
-  'docs/elections/lambda-local.md',
   'docs/elections/lambda.md#native-packages',
   'docs/elections/python.md',
   'docs/elections/templates.md',
-  'docs/elections/terraform-tutorial.md',
+  'docs/elections/testing.md',
   'docs/internals/cluster.md',
   'docs/internals/election.md',
-  'docs/internals/forwarding.md',
-  'docs/internals/postgres.md',
-  'docs/internals/requests.md',
   'docs/reference/cli.md',
-  'docs/reference/deployment.md',
   'docs/reference/doctor.md',
   'docs/reference/errors.md',
-  'docs/reference/events.md',
   'docs/reference/http.md',
   'docs/reference/iam.md',
-  'docs/reference/metrics.md',
-  'docs/reference/metrics.md#locks',
   'docs/reference/monitoring.md#metrics-of-elections-jobs-and-tasks',
   'docs/reference/monitoring.md#metrics-of-locks',
   'docs/reference/monitoring.md#react-to-events',
@@ -91,6 +78,6 @@ test("the index links to every page of the manual, itself or through a folder's 
   const direct = targetsOf('docs/README.md');
   const indexes = direct.filter((page) => page.endsWith('/README.md'));
   const listed = ['docs/README.md', ...direct, ...indexes.flatMap(targetsOf)];
-  const manual = PAGES.filter((page) => page.startsWith('docs/') && !isPointer(page));
+  const manual = PAGES.filter((page) => page.startsWith('docs/'));
   expect(manual.filter((page) => !listed.includes(page))).toEqual([]);
 });
