@@ -11,8 +11,9 @@
  * - etcd runs its own election service, through its JSON API, and ZooKeeper its election recipe.
  * - The other systems share DynamoDB Local, through a proxy. The two npm packages run unmodified.
  *
- * The long lease, idle requests and lost replies are measured in the same way, but without the systems that their
- * tables do not show. For lost replies, every heartbeat is applied and its connection is then reset.
+ * The default lease, the long lease, idle requests and lost replies are measured in the same way, but without the
+ * systems that their tables do not show. The default lease has the default heartbeat, also for etcd. For lost replies,
+ * every heartbeat is applied and its connection is then reset.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hostMs } from '../lib/local/process/host-clock.js';
@@ -34,7 +35,7 @@ export async function crash(team: Team, phase: number): Promise<Crash> {
   const leader = await team.settle();
   const before = leader.renewedAt;
   await team.until('a heartbeat', () => leader.renewedAt !== before || undefined);
-  await sleep(phase * HEARTBEAT_MS);
+  await sleep(phase * team.heartbeatMs);
   const count = team.elections.length;
   const killedAt = hostMs();
   await leader.crash();

@@ -1,38 +1,55 @@
-/** The README's table: a few medians of the failover benchmark, and what each system needs for them. */
-import type { Parts } from './results.js';
+/** The README's table: the median failover times with the default leases. Each row can be read alone. */
+import type { DefaultFailovers, Parts, Results } from './results.js';
 import { spread } from './statistics.js';
-import { type SystemName, TITLES } from './systems/system.js';
+import { HEADLINE_SYSTEMS, TITLES } from './systems/system.js';
 import { ms, table } from './table.js';
+import { LEASE_MS as WORKER_LEASE_MS } from './workers/protocol.js';
+import type { Kill } from './workers/report.js';
 
-const SET_UPS: readonly (readonly [SystemName, string])[] = [
-  ['tenure', 'a DynamoDB table'],
-  ['tenure-guardian', 'the table, two options and a UDP port'],
-  ['tenure-container', 'those, and an entry script'],
-  ['etcd', 'servers with disks: one here, usually three'],
-];
+const SET_UPS: Readonly<Record<(typeof HEADLINE_SYSTEMS)[number], string>> = {
+  tenure: 'a leader on a server, without options',
+  'tenure-guardian': 'a leader on a server, with `guardian` and `wake`',
+  'tenure-container': 'a leader in a container, with `guardian`, `wake` and the entry script `start.sh`',
+  etcd: `for comparison, a leader that one server of ${TITLES.etcd} elects`,
+};
 
 const median = (values: readonly number[]): string => `${ms(spread(values)!.p50)} ms`;
+const seconds = (leaseMs: number): string => `${leaseMs / 1000} s`;
 
-export function headline(failover: Parts['failover'], functions: Parts['functions'] | undefined): string {
-  const rows = SET_UPS.flatMap(([system, setUp]) => {
-    const times = failover[system];
+/** Rows that have not been measured are left out. */
+export function headline({ failover, functions, workers }: Results): string {
+  const head = ['set-up', 'the crash', 'lease', 'work resumes after the crash', 'after a shutdown'];
+  return table(head, [
+    ...(failover?.defaults === undefined ? [] : serverRows(failover.defaults)),
+    ...(functions === undefined ? [] : functionRows(functions)),
+    ...(workers === undefined ? [] : workerRows(workers)),
+  ]);
+}
+
+function serverRows({ leaseMs, systems }: DefaultFailovers): string[][] {
+  return HEADLINE_SYSTEMS.flatMap((system) => {
+    const times = systems[system];
     if (times === undefined) return [];
     const crashes = times.crashes.map(({ gapMs }) => gapMs);
-    return [[TITLES[system], setUp, '`SIGKILL`', median(crashes), median(times.shutdowns)]];
+    return [[SET_UPS[system], '`SIGKILL`', seconds(leaseMs), median(crashes), median(times.shutdowns)]];
   });
-  const head = ['system', 'it needs', 'the crash', 'after it', 'after a shutdown'];
-  return table(head, [...rows, ...(functions === undefined ? [] : functionRows(functions))]);
 }
 
 function functionRows({ leaseMs, plain, guarded }: Parts['functions']): string[][] {
+  const row = (setUp: string, crash: string, times: number[]) => [setUp, crash, seconds(leaseMs), median(times), ''];
   return [
-    [
-      `Tenure on Lambda, with a lease of ${leaseMs / 1000} s`,
-      '`ServerlessElection`',
-      'an uncaught exception',
-      median(plain),
-      '',
-    ],
-    ['the same with `guardian`', 'that, and one option', 'the same, in a term of at least 10 s', median(guarded), ''],
+    row('a leader in Lambda, without options', 'an uncaught exception', plain),
+    row('a leader in Lambda, with `guardian`', 'an uncaught exception, after leading for at least 10 s', guarded),
+  ];
+}
+
+function workerRows({ unguarded, lanes }: Parts['workers']): string[][] {
+  const row = (setUp: string, kills: readonly Kill[]) => {
+    const times = kills.flatMap(({ continuedMs }) => continuedMs ?? []);
+    return [setUp, '`SIGKILL`', seconds(WORKER_LEASE_MS), median(times), ''];
+  };
+  return [
+    row('a worker that owns shards, without options', unguarded),
+    row('a worker that owns shards, with `guardian` and `wake`', lanes),
   ];
 }

@@ -1,5 +1,5 @@
 /** Draws the failover times as `docs/img/bench.svg`. It has its own background, so it works on light and dark pages. */
-import type { Failovers, Parts } from './results.js';
+import type { Failovers, PerSystem } from './results.js';
 import type { Setting } from './setup.js';
 import { type Spread, spread } from './statistics.js';
 import { SYSTEMS, TITLES } from './systems/system.js';
@@ -40,7 +40,7 @@ const STYLE = `
     .end { text-anchor: end }
     .middle { text-anchor: middle }`;
 
-export function picture(found: Parts['failover'], { release, machine }: Setting): string {
+export function picture(found: PerSystem<Failovers>, { machine }: Setting): string {
   const longestMs = Math.max(...Object.values(found).flatMap((one) => PANELS.flatMap(({ times }) => times(one))));
   // All panels have the same scale, which ends at an even number of seconds.
   const scaleMs = Math.ceil(longestMs / 2_000) * 2_000;
@@ -58,7 +58,7 @@ export function picture(found: Parts['failover'], { release, machine }: Setting)
       ];
     }),
     text(MARGIN, BOTTOM + 46, 'note', CAVEATS),
-    text(MARGIN, BOTTOM + 64, 'note', `Release ${release}, with DynamoDB Local and single servers, on ${machine}.`),
+    text(MARGIN, BOTTOM + 64, 'note', `Measured with DynamoDB Local and single servers, on ${machine}.`),
   ];
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${HEIGHT}" width="${WIDTH}" height="${HEIGHT}" role="img" aria-labelledby="t d" font-family="system-ui, -apple-system, 'Segoe UI', Roboto, 'DejaVu Sans', sans-serif">
   <title id="t">Failover times, measured side by side</title>

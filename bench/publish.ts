@@ -21,8 +21,9 @@ export async function publish(measured: Results): Promise<void> {
   const { failover, setting, partSettings } = results;
   writeSection('benchmarks', tables(results));
   if (failover === undefined) return;
-  await writeFile(PICTURE, picture(failover, partSettings?.failover ?? setting));
-  writeTableAt('failover-times', headline(failover, results.functions).trim());
+  const { defaults: _, ...compared } = failover;
+  await writeFile(PICTURE, picture(compared, partSettings?.failover ?? setting));
+  writeTableAt('failover-times', headline(results).trim());
 }
 
 /** The published results, for a run that replaces only some parts. */

@@ -5,17 +5,17 @@ import { groupCommitTable } from './group-commit/report.js';
 import { locksTable } from './locks/report.js';
 import { onceRequestsTable, onceTable } from './once/report.js';
 import { PARTS, type Part } from './options.js';
+import { origin } from './origin.js';
 import { registryTable } from './registry/report.js';
-import type { Parts, PerSystem, Results, TargetRow, ZooKeeperServer } from './results.js';
+import type { DefaultFailovers, Parts, PerSystem, Results, TargetRow, ZooKeeperServer } from './results.js';
 import { roundTripsTable } from './round-trips/report.js';
-import type { Setting } from './setup.js';
 import { type Spread, spread } from './statistics.js';
 import { hasGuardian, SYSTEMS, type SystemName, TITLES } from './systems/system.js';
 import { ms, type Section, table, whole } from './table.js';
 import { LEASE_MS } from './team.js';
 import { workersTable } from './workers/report.js';
 
-/** The tables of all measured parts, below a line that says where they come from. A later part has its own line. */
+/** The tables of all measured parts, below a description of the machines. */
 export function tables(results: Results): string {
   const { setting, partSettings, failover, guardian, requests, cpu, locks, tasks, zookeeper, etcd, registry } = results;
   const sections: Record<Part, Section | undefined> = {
@@ -41,18 +41,16 @@ export function tables(results: Results): string {
     etcd: etcd && etcdTable(etcd),
     registry: registry && registryTable(registry),
   };
-  const body = PARTS.flatMap((part) => {
+  const measured = PARTS.flatMap((part) => {
     const section = sections[part];
     if (section === undefined) return [];
     const [title, ...paragraphs] = section;
-    const own = partSettings?.[part];
-    return [`### ${title}`, ...(own === undefined ? [] : [`Measured separately. ${origin(own)}`]), ...paragraphs];
+    return [{ part, title, paragraphs, setting: partSettings?.[part] ?? setting }];
   });
-  return [origin(setting), ...body].join('\n\n');
+  return [origin(measured), ...measured.flatMap(({ title, paragraphs }) => [`### ${title}`, ...paragraphs])].join(
+    '\n\n',
+  );
 }
-
-const origin = ({ release, machine, node, load }: Setting): string =>
-  `Release ${release}, on ${machine}, Node ${node}. The load average before the run was ${load}.`;
 
 const median = (values: readonly number[]): number => spread(values)!.p50;
 
@@ -68,11 +66,15 @@ function rows<T>(found: PerSystem<T>, cells: (one: T, system: SystemName) => str
   });
 }
 
-function failoverTable(found: Parts['failover']): Section {
+function medianAndMax(values: readonly number[]): string {
+  return `${ms(median(values))} / ${ms(Math.max(...values))}`;
+}
+
+function failoverTable({ defaults, ...found }: Parts['failover']): Section {
   const body = rows(found, ({ crashes, shutdowns, resignations }, system) => {
     const times = [crashes.map((crash) => crash.gapMs), shutdowns, resignations];
     const beyond = hasGuardian(system) ? '' : ms(median(crashes.map((crash) => crash.beyondLeaseMs)));
-    return [...times.map((values) => `${ms(median(values))} / ${ms(Math.max(...values))}`), beyond];
+    return [...times.map(medianAndMax), beyond];
   });
   const { crashes, shutdowns, resignations } = found.tenure!;
   return [
@@ -80,6 +82,19 @@ function failoverTable(found: Parts['failover']): Section {
     `Milliseconds from the end of one leader's work to the start of the next one's, with a lease of ${LEASE_MS / 1000} s. ` +
       `Each entry is the median / maximum of ${crashes.length} crashes, ${shutdowns.length} shutdowns or ${resignations.length} resignations.`,
     table(['system', 'crash', 'shutdown', 'resignation', 'crash, median beyond the lease'], body),
+    ...(defaults === undefined ? [] : defaultLeaseTable(defaults)),
+  ];
+}
+
+function defaultLeaseTable({ leaseMs, heartbeatMs, systems }: DefaultFailovers): string[] {
+  const body = rows(systems, ({ crashes, shutdowns }) =>
+    [crashes.map(({ gapMs }) => gapMs), shutdowns].map(medianAndMax),
+  );
+  const { crashes, shutdowns } = systems.tenure!;
+  return [
+    `The next table has the default lease of ${leaseMs / 1000} s, with a heartbeat every ${heartbeatMs / 1000} s. ` +
+      `Each entry is the median / maximum of ${crashes.length} crashes or ${shutdowns.length} shutdowns.`,
+    table(['system', 'crash', 'shutdown'], body),
   ];
 }
 

@@ -12,6 +12,7 @@ import type { Setting } from './setup.js';
 import type { Spread } from './statistics.js';
 import type { SystemName } from './systems/system.js';
 import type { Usage } from './task-target-program.js';
+import type { TeamTimings } from './team.js';
 import type { WorkerKills } from './workers/report.js';
 
 export type PerSystem<T> = Partial<Record<SystemName, T>>;
@@ -21,6 +22,11 @@ export interface Failovers {
   readonly crashes: readonly Crash[];
   readonly shutdowns: readonly number[];
   readonly resignations: readonly number[];
+}
+
+/** The times with an election's default timings, for the README. */
+export interface DefaultFailovers extends TeamTimings {
+  readonly systems: PerSystem<Omit<Failovers, 'resignations'>>;
 }
 
 /** The CPU time of one request in each round: of a heartbeat, and of a bare SDK call with the same input. */
@@ -46,7 +52,7 @@ export interface ZooKeeperServer {
 }
 
 export interface Parts {
-  readonly failover: PerSystem<Failovers>;
+  readonly failover: PerSystem<Failovers> & { readonly defaults?: DefaultFailovers };
   readonly guardian: {
     readonly leaseMs: number;
     readonly crashes: readonly number[];

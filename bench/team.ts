@@ -7,20 +7,26 @@ import { MeasuredCandidate } from './measured-candidate.js';
 import { between } from './statistics.js';
 import type { Settings, SystemName } from './systems/system.js';
 
-/** The same for all compared systems, in milliseconds. */
+/** The timings of the comparison of all systems, in milliseconds. */
 export const LEASE_MS = 3_000;
 export const HEARTBEAT_MS = 1_000;
+/** After this many heartbeats, the standbys' polls have settled. */
+const SETTLE_HEARTBEATS = 3;
 const SIZE = 3;
 const LIMIT_MS = 60_000;
 const LOOK_EVERY_MS = 5;
 
-/** What a team runs on. */
-export interface Stage {
+export interface TeamTimings {
+  readonly leaseMs: number;
+  readonly heartbeatMs: number;
+}
+
+/** The table, program and timings of a team. */
+export interface Stage extends TeamTimings {
   readonly engine: string;
   readonly tableName: string;
   readonly program: string;
   readonly peers: string;
-  readonly leaseMs: number;
   /** Of the system's own server, if it has one. */
   readonly port: number | undefined;
 }
@@ -47,6 +53,10 @@ export class Team {
     return this.stage.leaseMs;
   }
 
+  get heartbeatMs(): number {
+    return this.stage.heartbeatMs;
+  }
+
   get candidates(): readonly MeasuredCandidate[] {
     return this.#candidates.filter((candidate) => candidate.isAlive);
   }
@@ -67,7 +77,7 @@ export class Team {
    * Waits until the team is complete, has a leader, and has been idle for long enough that the standbys' polls have
    * settled. Returns at a random moment.
    */
-  async settle(leastMs = LEASE_MS): Promise<MeasuredCandidate> {
+  async settle(leastMs = SETTLE_HEARTBEATS * this.heartbeatMs): Promise<MeasuredCandidate> {
     await this.complete();
     for (;;) {
       const leader = await this.until('a leader', () => this.leader);
@@ -99,7 +109,7 @@ export class Team {
   }
 
   async #add(): Promise<void> {
-    const { engine, tableName, program, peers, leaseMs, port } = this.stage;
+    const { engine, tableName, program, peers, leaseMs, heartbeatMs, port } = this.stage;
     if (this.#hasEnded) throw new Error(`${this.system}: the measurement was abandoned`);
     const settings: Omit<Settings, 'endpoint'> = {
       system: this.system,
@@ -107,7 +117,7 @@ export class Team {
       name: this.#name,
       tableName,
       leaseMs,
-      heartbeatMs: HEARTBEAT_MS,
+      heartbeatMs,
       peers,
       port,
     };

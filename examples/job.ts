@@ -1,4 +1,4 @@
-/** The README's third program. Start any number of it, and one of them runs each firing. */
+/** The README's program for a job. Start any number of it, and one of them runs each firing. */
 // #region job
 import { Election } from 'tenure';
 

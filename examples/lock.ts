@@ -1,4 +1,4 @@
-/** The README's second program. Start it several times at once, and the imports run one after another. */
+/** The README's program for a lock. Start it several times at once, and the imports run one after another. */
 // #region lock
 import { setTimeout as wait } from 'node:timers/promises';
 import { Mutex } from 'tenure/recipes';

@@ -2,14 +2,9 @@
 
 const OTHER_CLIENTS = ['deliveryhero', 'dynamodb-lock-client', 'awslabs-loop', 'client-go-loop'] as const;
 export const DYNAMODB_CLIENTS = ['tenure', ...OTHER_CLIENTS] as const;
-export const SYSTEMS = [
-  'tenure',
-  'tenure-guardian',
-  'tenure-container',
-  'etcd',
-  'zookeeper',
-  ...OTHER_CLIENTS,
-] as const;
+/** The systems in the README's table, which are also measured with the default lease. */
+export const HEADLINE_SYSTEMS = ['tenure', 'tenure-guardian', 'tenure-container', 'etcd'] as const;
+export const SYSTEMS = [...HEADLINE_SYSTEMS, 'zookeeper', ...OTHER_CLIENTS] as const;
 export type SystemName = (typeof SYSTEMS)[number];
 
 export const hasGuardian = (system: SystemName): boolean =>

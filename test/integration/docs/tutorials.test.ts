@@ -20,7 +20,6 @@ async function startDynamoDb(reader: TutorialReader): Promise<Terminal> {
 test.concurrent('readme', () =>
   TutorialReader.follow('readme', async (reader) => {
     reader.next('sh', 'npm start'); // test/integration/demo/start.test.ts runs it
-    for (const command of ['cdk deploy', 'cdk destroy']) reader.next('sh', command); // test/e2e/aws runs them
     await reader.install();
     await reader.start('npx --no-install tenure dev').prints('export ');
 
@@ -31,16 +30,22 @@ test.concurrent('readme', () =>
     const [setEnvironment] = commands.split('\n');
     const startInSameTerminal = (expected: string) => reader.start(`${setEnvironment}\n${reader.next('sh', expected)}`);
 
-    reader.save('lock.mjs');
+    expect(await startInSameTerminal('tenure table create').succeeds()).toContain('tenure');
+    // test/integration/examples/serverless-election.test.ts deploys this stack.
+    for (const code of ['function lead', 'new ServerlessElection']) reader.next('ts', code);
+    reader.next('sh', 'cdk deploy --app');
+    for (const command of ['cdk deploy', 'cdk destroy']) reader.next('sh', command); // test/e2e/aws runs them
+
+    for (const name of ['lock', 'once', 'job']) {
+      await reader.start(`cp node_modules/tenure/examples/${name}.ts ${name}.mjs`).succeeds();
+    }
     const imports = await startInSameTerminal('node lock.mjs').succeeds();
     expect(imports.match(/^(importing|done)/gm)).toEqual(['importing', 'done', 'importing', 'done']);
 
-    reader.save('once.mjs');
     const charges = await startInSameTerminal('node once.mjs').succeeds();
     const receipts = charges.match(/^the receipt is .*/gm)!;
     expect([charges.match(/^charging/gm), receipts.length, new Set(receipts).size]).toEqual([['charging'], 2, 1]);
 
-    reader.save('job.mjs');
     await startInSameTerminal('node job.mjs').prints('sending the invoices of 2');
   }));
 

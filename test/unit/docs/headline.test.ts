@@ -9,7 +9,15 @@ import { sectionOf, tableAt } from '../../support/markers.mjs';
 const RESULTS: Results = JSON.parse(read('bench/results.json'));
 
 test('the short table of failover times', () => {
-  expect(tableAt('failover-times')).toBe(headline(RESULTS.failover!, RESULTS.functions).trim());
+  expect(tableAt('failover-times')).toBe(headline(RESULTS).trim());
+});
+
+test('the short table takes its times from the default lease, and never from the comparison', () => {
+  const tenure = { crashes: [{ gapMs: 8_765, beyondLeaseMs: 0 }], shutdowns: [43] };
+  const defaults = { leaseMs: 10_000, heartbeatMs: 3_000, systems: { tenure } };
+  const results = { setting: RESULTS.setting, failover: { ...RESULTS.failover, defaults } };
+  expect(headline(results).trim().split('\n').slice(2)).toEqual([expect.stringMatching(/10 s \| 8,765 ms \| 43 ms/)]);
+  expect(tables(results)).toContain('| Tenure | 8,765 / 8,765 | 43 / 43 |');
 });
 
 test('the tables of all results', () => {

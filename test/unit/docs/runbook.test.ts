@@ -15,6 +15,7 @@ import { CANDIDATE_ALARMS } from '../../../lib/cloud/election/monitoring/candida
 import { JOB_ALARMS } from '../../../lib/cloud/job/monitoring.js';
 import { ALL_CELL_METRICS } from '../../../lib/names/cell-metrics.js';
 import { CLUSTER_METRICS, OPTIONAL_POOL_METRICS, POOL_METRICS } from '../../../lib/names/cluster-metrics.js';
+import { JOB_METRICS } from '../../../lib/names/job-metrics.js';
 import { METRICS, WORK_METRICS } from '../../../lib/names/metrics.js';
 import { ONCE_METRICS } from '../../../lib/names/once-metrics.js';
 import { sectionOf } from '../../support/markers.mjs';
@@ -33,17 +34,21 @@ test.each([
   ).toEqual(Object.keys(alarms).sort());
 });
 
-test('every metric is listed', () => {
+test('every metric has a row with its unit, its statistic and a meaning', () => {
   const section = sectionOf('cloudwatch-metrics');
-  for (const name of Object.keys({
-    ...METRICS,
-    ...WORK_METRICS,
-    ...CLUSTER_METRICS,
-    ...POOL_METRICS,
-    ...OPTIONAL_POOL_METRICS,
-    ...ALL_CELL_METRICS,
-    ...ONCE_METRICS,
-  })) {
-    expect(section).toContain(`\`${name}\``);
-  }
+  const groups: Record<string, { unit: string; statistic?: string }>[] = [
+    METRICS,
+    WORK_METRICS,
+    JOB_METRICS,
+    ONCE_METRICS,
+    CLUSTER_METRICS,
+    POOL_METRICS,
+    OPTIONAL_POOL_METRICS,
+    ALL_CELL_METRICS,
+  ];
+  const defined = groups
+    .flatMap((group) => Object.entries(group))
+    .map(([name, { unit, statistic = 'Maximum' }]) => `\`${name}\` | ${unit} | ${statistic}`);
+  const listed = [...section.matchAll(/^\| (`\w+` \| \w+ \| \w+) \| \S.* \|$/gm)].map(([, row]) => row);
+  expect(listed.sort()).toEqual(defined.sort());
 });
