@@ -42,7 +42,8 @@ export function addExportCommand(cell: Command, toAction: ToAction): void {
     .addHelpText(
       'after',
       '\nExamples:\n  $ tenure cell export shop.tenure --cell shop\n  $ tenure cell export shop.tenure --cell shop --at 10m\n' +
-        '  $ tenure cell export shop.tenure --cell shop --overwrite && aws s3 cp shop.tenure s3://backups/shop.tenure',
+        '  $ tenure cell export shop.tenure --cell shop --overwrite && ' +
+        'aws s3 cp shop.tenure "s3://backups/shop-$(date -u +%Y%m%dT%H%M%SZ).tenure"',
     );
   addMomentOptions(command).action(toAction(runExport));
 }

@@ -30,7 +30,7 @@ export function registerCompletion(program: Command, toAction: ToAction): void {
 Examples:
   $ source <(tenure completion bash)   # in ~/.bashrc
   $ source <(tenure completion zsh)    # in ~/.zshrc, after compinit
-  $ tenure completion fish > ~/.config/fish/completions/tenure.fish
+  $ tenure completion fish | source        # in ~/.config/fish/config.fish
   > tenure completion powershell | Out-String | Invoke-Expression`,
     )
     .action(toAction(completion));

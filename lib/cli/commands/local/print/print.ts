@@ -51,7 +51,7 @@ export function registerPrint(table: Command, toAction: ToAction): void {
       'after',
       `
 Examples:
-  $ tenure table print --grant candidate=billing > tenure.yaml
+  $ tenure table print --grant candidate=billing > tenure.new && mv tenure.new tenure.yaml
   $ tenure table print --format terraform --grant candidate=billing --grant observer > tenure.new && mv tenure.new tenure.tf
   $ tenure table print --table locks --no-stream --grant lock=orders
   $ tenure table print --tasks --grant worker=shop/sums --grant submitter=shop/sums`,
