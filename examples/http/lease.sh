@@ -5,11 +5,11 @@
 #
 # It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
 # the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command's
-# process group gets TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
+# whole session gets TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
 # TENURE_FENCE is an item for TransactWriteItems, as JSON. Send such transactions one at a time, and repeat one that only
 # TransactionConflict has cancelled. The lease API's transient errors are reported, and retried with a backoff.
-# Processes that the command leaves in its group get 25 s to end, and are then killed, which is a failure. If this script is
-# killed, so is that group. The command has no terminal, and Ctrl-Z has no effect.
+# Processes that the command leaves in its session get 25 s to end, and are then killed, which is a failure. If this script is
+# killed, so is that session. The command has no terminal, and Ctrl-Z has no effect.
 #
 # LEASE_MS (default 10000). TENURE_TOKEN: the agent's token; of an agent on this machine it is read from the agent's own file, or
 # from TENURE_AGENT_TOKEN_FILE. SIGN=aws: signs the requests for a function URL in AWS_REGION (curl 7.75 or later), with the keys in
@@ -194,17 +194,31 @@ done
 echo "lease.sh: $id leads term $term" >&2
 # Before the command starts, or a signal in between would leave it running without a lease.
 trap 'why=${why:-stopped}' TERM INT HUP
-# The command gets a process group of its own. In the background, it would get no input unless that is passed on.
+# The command gets a session of its own. In the background, it would get no input unless that is passed on.
 { TENURE_TERM=$term TENURE_ATTEMPT=$attempt TENURE_FENCE=$fence setsid "$@" <&5 5<&- & } 5<&0
 command=$!
+# These functions are text, because the guard needs them too.
 # shellcheck disable=SC2016
-setsid sh -c 'while kill -0 "$1"; do sleep 0.2; done; kill -KILL "-$2"' guard $$ "$command" >/dev/null 2>&1 &
+session_functions='
+# The process groups in the session. Programs such as timeout start their own.
+# A zombie does no work, and may never be reaped in a container.
+live_groups() {
+  cat /proc/[0-9]*/stat 2>/dev/null | LC_ALL=C sed -n "s/.*) [^Z] [0-9]* \([0-9]*\) $command [^)]*\$/\1/p" | sort -u
+}
+has_leftovers() { [ -n "$(live_groups)" ]; }
+signal() {
+  groups=$(live_groups) # first, to spare what the command starts in order to clean up
+  kill "-$1" "-$command" 2>/dev/null || kill "-$1" "$command" 2>/dev/null # the group exists only once setsid has run
+  for group in $groups; do [ "$group" = "$command" ] || kill "-$1" "-$group" 2>/dev/null; done
+}'
+eval "$session_functions"
+# shellcheck disable=SC2016
+setsid sh -c "$session_functions"'
+command=$2
+while kill -0 "$1"; do sleep 0.2; done
+while signal KILL; has_leftovers; do sleep 0.2; done' guard $$ "$command" >/dev/null 2>&1 &
 guard=$!
 trap '' TSTP # it would stop the heartbeats, but not the command
-# The group exists only once setsid has run.
-signal() { kill "-$1" "-$command" 2>/dev/null || kill "-$1" "$command" 2>/dev/null; }
-# A zombie does no work, and may never be reaped in a container.
-has_leftovers() { grep -qs "^[0-9]* (.*) [^Z] [0-9]* $command " /proc/[0-9]*/stat; }
 next_mono=$((stamp_mono + renew_ms))
 asked= exited= killed=
 while :; do
@@ -217,7 +231,10 @@ while :; do
     asked=$mono
   fi
   if [ "$age" -ge "$hold_ms" ]; then signal KILL; fi
-  if [ -n "$exited" ] && [ $((mono - exited)) -ge $drain_ms ]; then signal KILL && killed=yes; fi
+  if [ -n "$exited" ] && [ $((mono - exited)) -ge $drain_ms ]; then
+    signal KILL
+    killed=yes
+  fi
   case $why in
     '') renews=yes ;;
     stopped | yielded) [ $((mono - ${asked:-$mono})) -lt $drain_ms ] && renews=yes || renews= ;;

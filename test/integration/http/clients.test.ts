@@ -102,23 +102,41 @@ with Lease(*sys.argv[1:]).acquire() as term:
 });
 
 describe.concurrent('lease.sh', () => {
-  /** A script whose program outlasts it, and says when it gets SIGTERM. */
-  const NESTED = `sh -c 'trap "sleep 0.5; echo program stopped; exit" TERM; echo program $$ works; while :; do sleep 0.1; done'; :`;
+  /** A program that outlasts its script, and says when it gets SIGTERM. `timeout` sends that signal more than once. */
+  const PROGRAM = `sh -c 'trap "trap \\"\\" TERM; sleep 0.5; echo program stopped; exit" TERM; echo program $$ works; while :; do sleep 0.1; done'`;
+  const hasEnded = async (pid: string) => / Z /.test(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ' Z '));
 
-  test("ends a script's program before it gives up the lease", async ({ scene }) => {
-    const a = run(scene, file('lease.sh'), [(await agentHost(scene)).url, scene.name, 'a', 'sh', '-c', NESTED]);
-    await a.waitFor('works');
-    a.child.kill('SIGTERM');
-    await a.ended;
-    expect(a.output).toMatch(/program stopped.*is over/s);
+  describe.for([
+    ['in its process group', `${PROGRAM}; :`],
+    ['in another process group', `timeout 150 ${PROGRAM}; :`],
+  ] as const)("with a script's program %s", ([, script]) => {
+    test('ends the program before it gives up the lease', async ({ scene }) => {
+      const a = lease(scene, (await agentHost(scene)).url, 'a', script);
+      await a.waitFor('works');
+      a.child.kill('SIGTERM');
+      await a.waitFor('is over');
+      expect(a.output).toMatch(/program stopped.*is over/s);
+    });
+
+    test('takes the program with it when it is killed', async ({ scene }) => {
+      const a = lease(scene, (await agentHost(scene)).url, 'a', script);
+      const [, pid] = await a.waitFor(/program (\d+) works/);
+      a.child.kill('SIGKILL');
+      await until('its end', () => hasEnded(pid!));
+    });
   });
 
-  test('takes its command with it when it is killed', async ({ scene }) => {
-    const a = run(scene, file('lease.sh'), [(await agentHost(scene)).url, scene.name, 'a', 'sh', '-c', NESTED]);
-    await a.waitFor('works');
-    const stat = `/proc/${/program (\d+)/.exec(a.output)![1]}/stat`;
-    a.child.kill('SIGKILL');
-    await until('its end', async () => / Z /.test(await readFile(stat, 'utf8').catch(() => ' Z ')));
+  test('signals neither the processes of its caller nor a daemon of its command', async ({ scene }) => {
+    const answering = (name: string) => `sh -c 'echo ${name} waits; read -r _ <&6; echo ${name} answers'`;
+    const caller = `exec 6<&0; ${answering('neighbour')} & exec "$@"`;
+    const command = `setsid ${answering('daemon')} & timeout 150 ${PROGRAM}; :`;
+    const args = [file('lease.sh'), (await agentHost(scene)).url, scene.name, 'a', 'sh', '-c', command];
+    const a = run(scene, 'sh', ['-c', caller, 'caller', ...args]);
+    for (const line of ['neighbour waits', 'daemon waits', 'works']) await a.waitFor(line);
+    a.child.kill('SIGTERM');
+    await a.waitFor('is over');
+    a.child.stdin!.end('\n\n');
+    for (const line of ['neighbour answers', 'daemon answers']) await a.waitFor(line);
   });
 
   test('passes its input on, and keeps the lease for a process that its command leaves', async ({ scene }) => {
