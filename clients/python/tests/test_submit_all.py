@@ -1,6 +1,7 @@
 """`Pool.submit_all()`: its batches, and its single requests after a batch has failed."""
 
 import json
+import os
 import signal
 import threading
 from collections.abc import Callable
@@ -8,6 +9,7 @@ from collections.abc import Callable
 import pytest
 from fronts import Handler, answer, front
 from tenure import Pool, Problem
+from tenure._request import _ask_with
 
 CREATED = answer(200, {"created": True})
 NO_ROUTE = answer(404, {"code": "NotFound"})
@@ -43,6 +45,41 @@ def test_tasks_are_sent_together_and_reported_by_key(failure: Callable) -> None:
     assert pool.submit_all({}) == {}
 
 
+def passing(then: Callable | None = None, stored: int | None = None) -> Callable:
+    """Passes a request on to the agent, or only the first `stored` tasks of a batch. `then` replaces the reply."""
+
+    def fault(handler: Handler) -> None:
+        body = json.loads(handler.sent)
+        if stored is not None:
+            del body["tasks"][stored:]
+        headers = {name: value for name, value in handler.headers.items() if name.lower().startswith("tenure-")}
+        reply = _ask_with(headers, os.environ["ELECTION_API"] + handler.path, body, 60, None)
+        (then or answer(200, reply))(handler)
+
+    return fault
+
+
+@pytest.mark.parametrize("failure", [passing(answer(503, {}), stored=3), passing(Handler.drop)], ids=["partway", "lost"])
+def test_a_failed_batch_reports_its_own_tasks_as_new_and_no_others(failure: Callable) -> None:
+    repeat, conflict, stored, last = (f"{os.environ['TEST_KEY']}-{n}" for n in range(4))
+    pool = Pool(front(batch=[passing(), failure], tasks=[passing()] * 4), "shop/batches")
+    pool.submit_all({repeat: 1, conflict: 1})
+    answers = pool.submit_all({repeat: 1, conflict: 2, stored: {"name": "é", "cents": 30}, last: 1})
+    assert [repr(one) for one in answers.values()] == [
+        "NotCreated(conflict=False)",
+        "NotCreated(conflict=True)",
+        "True",
+        "True",
+    ]
+
+
+@pytest.mark.parametrize("replace", [False, True])
+def test_a_single_task_whose_reply_is_lost_is_new_only_for_that_call(replace: bool) -> None:
+    pool = Pool(front(tasks=[passing(Handler.drop), passing()] * 2), "shop/batches")
+    assert pool.submit(1, os.environ["TEST_KEY"], replace) is True
+    assert not pool.submit(1, os.environ["TEST_KEY"])
+
+
 def test_a_throttled_task_is_sent_again_with_its_key() -> None:
     sent = []
     api = front(lambda event: sent.append(json.loads(event["body"])), batch=[NO_ROUTE], tasks=[answer(503, {})])
@@ -62,13 +99,13 @@ def test_ctrl_c_stops_the_list() -> None:
     pool, sent, resumed = Pool(front(batch=[NO_ROUTE]), "shop/sums"), [], threading.Event()
     main, before = threading.get_ident(), set(threading.enumerate())
 
-    def submit(_: int, key: str, __: bool) -> None:
+    def submit(_call: dict, _payload: int, key: str, _replace: bool) -> None:
         sent.append(key)
         if key == "0":
             signal.pthread_kill(main, signal.SIGINT)
         resumed.wait()
 
-    pool.submit = submit
+    pool._submit = submit
     signal.signal(signal.SIGINT, signal.default_int_handler)
     with pytest.raises(KeyboardInterrupt):
         pool.submit_all({str(n): n for n in range(100)})

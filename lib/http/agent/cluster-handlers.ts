@@ -12,6 +12,7 @@ import { invalid, Problem } from '../api/problem.js';
 import { bodyOf, queryOf, validate } from '../api/request-parsing.js';
 import type { RequestOf, ResponseOf } from '../api/routes.js';
 import type { ApiTable } from '../api/table.js';
+import { withCallId } from './call-id.js';
 import { nextChanges, streamChanges } from './cluster-changes.js';
 import { CLUSTER_ROUTES as ROUTES } from './cluster-routes.js';
 import { CLUSTER_PATH } from './cluster-schemas.js';
@@ -92,7 +93,8 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
       },
       submit: async (c) => {
         const { payload, ...options }: RequestOf<'Submit'> = await bodyKeeping(c, ROUTES.submit.body, 'payload');
-        return c.json(await inPool(c, (pool) => pool.submit(payload, options as SubmitOptions)));
+        const [task] = withCallId(c, [options as SubmitOptions]);
+        return c.json(await inPool(c, (pool) => pool.submit(payload, task)));
       },
       submitAll: async (c) => {
         const request: RequestOf<'SubmitAll'> = await bodyOf(c, ROUTES.submitAll.body);
@@ -100,7 +102,7 @@ export function agentClusters(table: ApiTable, settings: ClusterSettings, closin
           ...(options as SubmitOptions),
           payload: new JsonText(payloadJson),
         }));
-        return c.json({ tasks: await inPool(c, (pool) => pool.submitAll(tasks)) });
+        return c.json({ tasks: await inPool(c, (pool) => pool.submitAll(withCallId(c, tasks))) });
       },
       task: async (c) => {
         const { waitMs = 0, details }: RequestOf<'TaskQuery'> = queryOf(c, ROUTES.task.query);

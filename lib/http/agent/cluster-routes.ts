@@ -99,7 +99,8 @@ export const CLUSTER_ROUTES = {
     summary: 'Submit a task',
     description:
       'Idempotent with a `key`: each key has one task and one result, so the request can be retried. ' +
-      'With `replace` it is not: a repeated request replaces the task again, even if it has finished.',
+      'With `replace` and no `Tenure-Call-Id` it is not: a repeated request replaces the task again, even if it has finished.',
+    headers: schemas.SubmitHeaders,
     body: schemas.Submit,
     answer: schemas.Submitted,
     agent: true,
@@ -113,6 +114,7 @@ export const CLUSTER_ROUTES = {
     description:
       'The body may have 1 MiB. If any task is invalid, none is stored. After a 503, some may be, and the request can be ' +
       'retried like that for one task.',
+    headers: schemas.SubmitHeaders,
     body: schemas.SubmitAll,
     answer: schemas.SubmittedAll,
     agent: true,

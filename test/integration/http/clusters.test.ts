@@ -234,6 +234,21 @@ describe.concurrent('a cluster', () => {
     expect([await fail(), (await pool.result('new')).state, await fail()]).toEqual([true, 'failed', true]);
   });
 
+  test("takes only the same task for a call's own, if its id comes again", async ({ scene }) => {
+    const { host, pool, path } = await programsOf(scene);
+    await pool.submit(1, { delayMs: 3_600_000 });
+    const batch = (id: string, ...payloads: string[]) => {
+      const tasks = payloads.map((payloadJson) => ({ key: 'a', payloadJson }));
+      return host.ask('POST', `${path}/pools/sums/batch`, { tasks }, { 'Tenure-Call-Id': id });
+    };
+    const id = randomId();
+    const created = { key: 'a', created: true };
+    expect((await batch(id, '1', '1')).body.tasks).toEqual([created, { key: 'a', created: false }]);
+    expect((await batch(id, '1')).body.tasks).toEqual([created]);
+    expect((await batch(id, '2')).body.tasks).toEqual([{ key: 'a', created: false, conflict: true }]);
+    expect((await batch('short', '1')).body.detail).toContain('16 to 64 letters');
+  });
+
   test('carries the text of payloads and results unchanged, and reports conflicts', async ({ scene }) => {
     const { host, pool, path, join, claim } = await programsOf(scene);
     await pool.submit(0, { delayMs: 3_600_000 });

@@ -17,7 +17,18 @@ def ask(url, body=None, timeout_s=30, token=None, sign=None):
 
     Without `token` and `sign`, it reads the token of a local agent each time: the agent creates it when it first starts.
     """
-    return _ask(functools.partial(_send_once, timeout_s=timeout_s), url, body, {}, token, sign)
+    return _ask_with({}, url, body, timeout_s, token, sign)
+
+
+def _ask_with(
+    headers: dict[str, str],
+    url: str,
+    body: Any,
+    timeout_s: float,
+    token: str | None,
+    sign: Callable[..., dict[str, str]] | None = None,
+) -> Any:
+    return _ask(functools.partial(_send_once, timeout_s=timeout_s), url, body, headers, token, sign)
 
 
 def _ask(

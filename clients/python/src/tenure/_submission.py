@@ -1,6 +1,7 @@
 """The requests and the answers of submitted tasks."""
 
 import json
+import secrets
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -15,6 +16,11 @@ class NotCreated(int):
 
     def __repr__(self) -> str:
         return f"NotCreated(conflict={self.conflict})"
+
+
+def _new_call() -> dict[str, str]:
+    """The header for all requests of one call, by which the agent recognises the tasks that the call has stored."""
+    return {"tenure-call-id": secrets.token_urlsafe(16)}
 
 
 def _answer_of(submitted: dict[str, Any]) -> bool | NotCreated:
