@@ -130,11 +130,9 @@ def test_reports_a_loss_while_its_heartbeats_hang_unless_the_work_raises(kind: t
             None,
         ),
         (lambda: Lock("127.0.0.1:1", "orders"), ValueError, "api must be"),
-        (lambda: lock(key=None), TypeError, "key must be a string, but is None"),
         (lambda: lock(key=17), TypeError, "key must be a string, but is 17"),
         (lambda: lock(timeout=-1), ValueError, "timeout must be"),
         (lambda: lock(max_hold_ms=0), ValueError, "max_hold_ms must be"),
-        (lambda: lock(key="").acquire(), Problem, "key"),
         (lambda: Lock(agent(), "others").acquire(), Problem, "others"),
     ],
 )

@@ -59,7 +59,9 @@ def passing(then: Callable | None = None, stored: int | None = None) -> Callable
     return fault
 
 
-@pytest.mark.parametrize("failure", [passing(answer(503, {}), stored=3), passing(Handler.drop)], ids=["partway", "lost"])
+@pytest.mark.parametrize(
+    "failure", [passing(answer(503, {}), stored=3), passing(Handler.drop)], ids=["partway", "lost"]
+)
 def test_a_failed_batch_reports_its_own_tasks_as_new_and_no_others(failure: Callable) -> None:
     repeat, conflict, stored, last = (f"{os.environ['TEST_KEY']}-{n}" for n in range(4))
     pool = Pool(front(batch=[passing(), failure], tasks=[passing()] * 4), "shop/batches")

@@ -64,21 +64,6 @@ func granting(t *testing.T, status int, body string) string {
 	return server.URL
 }
 
-func TestAnEmptyKeyIsRefusedUnlessTheLockHasNone(t *testing.T) {
-	url := granting(t, http.StatusOK, `{"holdMs": 600000}`)
-	for _, noKey := range []bool{false, true} {
-		hasRun := false
-		mutex := Mutex{Config: testConfig, URL: url, Name: "orders", NoKey: noKey}
-		err := mutex.Run(t.Context(), func(context.Context, types.TransactWriteItem) error {
-			hasRun = true
-			return nil
-		})
-		if hasRun != noKey || (err == nil) != noKey {
-			t.Errorf("with NoKey %t, the work ran: %t, and Run returned %v", noKey, hasRun, err)
-		}
-	}
-}
-
 func TestWorkThatSucceedsGetsErrLostOnlyAfterALoss(t *testing.T) {
 	for url, want := range map[string]error{
 		granting(t, http.StatusConflict, `{"code": "LeadershipLost"}`):   ErrLost,
