@@ -93,6 +93,15 @@ describe('status', () => {
     expect(termsOf(changes)).toEqual([2, 2, 3, 3]);
   });
 
+  test('starts near the latest change if it cannot get there from the oldest record', async (context) => {
+    const { run } = await behindProxy(context, { recordsPerShard: 100, emptyPages: 0, isOld: true });
+    const changes = await until(
+      'changes',
+      async () => JSON.parse((await run('status', 'billing', '--json')).out).changes,
+    );
+    expect(changes.at(-1).term).toBe(3);
+  });
+
   test('shows none, and says so, if the latest does not come', async (context) => {
     const { run, tableName } = await behindProxy(context, SILENT);
     const { out } = await run('status', 'billing');

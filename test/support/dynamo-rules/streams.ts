@@ -14,6 +14,8 @@ export interface StreamRules {
   emptyPages: number;
   /** The next `GetRecords` finds that this many of the stream's oldest records have been trimmed. */
   trimmed?: number;
+  /** A shard's oldest records are hours old, so a reader that starts there gets none of the engine's in time. */
+  isOld?: boolean;
 }
 
 /** A shard of another partition, which stays open and empty. */
@@ -77,7 +79,7 @@ export class Streams {
   }
 
   #iterator({ StreamArn: arn, ShardId, ShardIteratorType }: Input, count: number): Reply {
-    const shard = shardOf(ShardId);
+    const shard = this.rules.isOld && ShardIteratorType === 'TRIM_HORIZON' ? IDLE : shardOf(ShardId);
     const oldest = Math.max(this.#horizon, shard * this.rules.recordsPerShard);
     const place: Place = { arn, shard, position: ShardIteratorType === 'LATEST' ? count : oldest, emptyPages: 0 };
     return reply({ ShardIterator: JSON.stringify(place) });
