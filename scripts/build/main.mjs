@@ -3,6 +3,7 @@
  *
  * - `dist/lib`, `dist/bin`, `dist/lambda`: an ES module for each entry point, function and program, at the path of its
  *   source. The build finds a program by its `programBeside()` call.
+ * - `dist/bin/*.txt`: the command's version and help.
  * - `dist/lib/chunks`: all other modules, each in exactly one file. `scripts/build/chunks.mjs` joins them so that no
  *   entry point loads a package that it does not need.
  * - `dist/cjs`: the library as CommonJS, bundled in the same way, and the type declarations of both copies. It has its
@@ -21,6 +22,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { writeAnswers } from './answers.mjs';
 import { writeCharts } from './charts.mjs';
 import { compile } from './compile.mjs';
 import { writeDeclarations } from './declarations.mjs';
@@ -38,6 +40,7 @@ try {
     writeTemplates(dist),
   ]);
   writeDeclarations(declarations, dist);
+  writeAnswers(dist);
 } finally {
   rmSync(declarations, { recursive: true, force: true });
 }

@@ -6,7 +6,8 @@
  * `--long` adds the images' Node, the oldest CDK, the examples, and the documents' programs as TypeScript.
  */
 import '../../support/no-aws.js';
-import { mkdtempSync } from 'node:fs';
+import { deepStrictEqual } from 'node:assert';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -123,6 +124,17 @@ async function fromTarball(folder: string, clone: string, releases: NodeRelease[
   );
 }
 
+/** Without the command's code, only the answers that the build has saved can be printed. */
+async function checkSavedAnswers(project: string): Promise<void> {
+  const tenure = (...args: string[]) => run(join(project, 'node_modules/.bin/tenure'), args, project);
+  const expected = { '--version': await tenure('version'), '--help': await tenure('help') };
+  const full = await run('sh', ['-c', 'node_modules/.bin/tenure --help > /dev/full'], project);
+  checks.ended('--help explains a full disk', full, /^$/, { code: 1, err: /no space/.test(full.err) ? '' : 'missing' });
+  rmSync(join(project, 'node_modules/tenure/dist/bin/tenure.js'));
+  for (const [flag, ended] of Object.entries(expected))
+    await checks.passes(`${flag} does not load the command`, async () => deepStrictEqual(await tenure(flag), ended));
+}
+
 async function fromThisCheckout(folder: string, releases: NodeRelease[]) {
   const packed = await pack(ROOT, folder, '--ignore-scripts');
   checkContents(checks, packed, ROOT);
@@ -131,6 +143,7 @@ async function fromThisCheckout(folder: string, releases: NodeRelease[]) {
   await checkImports(releases, project, ...WITHOUT_PEERS);
   await checkFailover(checks, 'the tarball', project);
   await checkServeFile(checks, project);
+  await checkSavedAnswers(project);
 }
 
 /** Waits for all parts, and counts each that throws as a failed check. */
