@@ -6,7 +6,20 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { codeAt } from '../../support/markers.mjs';
 
-const PROGRAMS = ['tenure', 'npx', 'cdk', 'aws', 'terraform', 'etcd', 'etcdutl', 'mkdir', 'cp', 'mv'];
+const PROGRAMS = [
+  'tenure',
+  'npx',
+  'cdk',
+  'aws',
+  'terraform',
+  'etcd',
+  'etcdutl',
+  'etcdctl',
+  'docker',
+  'mkdir',
+  'cp',
+  'mv',
+];
 
 /** @param failingCall the number of the call that exits with 1 */
 function run(block: string, variables: string[], failingCall = 0) {
@@ -29,6 +42,12 @@ describe.each([
   'deploy-printed-table',
   'deploy-from-python',
   'terraform-restored-table',
+  'destroy-tutorial',
+  'remove-template-stack',
+  'remove-bootstrap-stack',
+  'build-gateway-image',
+  'enable-etcd-users',
+  'invoke-locally',
 ])('%s', (marker) => {
   const block = codeAt(marker);
   const variables = [...new Set(block.match(/(?<=\$\{?)[A-Z_]+/g))];

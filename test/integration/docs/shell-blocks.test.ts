@@ -17,6 +17,7 @@ ignoreStalls();
 /** `aws s3 cp` copies into the folder `bucket`, and each call of `date` gives another time. */
 const PROGRAMS = `
 tenure() { "${process.execPath}" "${PROGRAM}" "$@"; }
+npx() { shift; "$@"; }
 aws() { mkdir -p bucket && cp "$3" "bucket/\${4##*/}"; }
 date() { echo >> clock; grep -c '' clock; }`;
 const FAILING = 'tenure() { return 1; }\n';
@@ -101,6 +102,12 @@ describe.concurrent('an example that writes a file', () => {
     const written = textOf(cli, file);
     await paste(cli, FAILING + example);
     expect([written === '', textOf(cli, file)]).toEqual([false, written]);
+  });
+
+  test("the manual's table print keeps tenure.yaml after a failure", async ({ cli }) => {
+    writeFileSync(cli.file('tenure.yaml'), 'deployed');
+    await paste(cli, FAILING + codeAt('deploy-printed-table'));
+    expect(textOf(cli, 'tenure.yaml')).toBe('deployed');
   });
 
   test('once ls keeps a list from which keys have been removed by hand', async ({ cli }) => {

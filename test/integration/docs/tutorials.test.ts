@@ -27,7 +27,7 @@ test.concurrent('readme', () =>
     const commands = reader.next('sh', 'node worker.mjs');
     const worker = await reader.start(commands).prints('leading term 1\nworking\n');
     await worker.stop();
-    const [setEnvironment] = commands.split('\n');
+    const setEnvironment = commands.replace('node worker.mjs', ':');
     const startInSameTerminal = (expected: string) => reader.start(`${setEnvironment}\n${reader.next('sh', expected)}`);
 
     expect(await startInSameTerminal('tenure table create').succeeds()).toContain('tenure');
