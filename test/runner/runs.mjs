@@ -183,7 +183,16 @@ export const SUITES = {
     steps: tests('tools'),
   },
   languages: {
-    subject: ['lib/http/', 'lambda/lease-api', 'examples/http/', 'examples/go-lock/', 'test/integration/languages/'],
+    subject: [
+      'lib/http/',
+      'lambda/lease-api',
+      'examples/http/',
+      'examples/go-lock/',
+      'test/integration/languages/',
+      'clients/python/',
+      'lib/recipes/',
+      'lib/tasks/',
+    ],
     steps: tests('languages'),
   },
   python: {

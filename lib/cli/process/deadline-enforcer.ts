@@ -1,5 +1,5 @@
 /**
- * A separate process that kills a command's process group at its deadline, and all groups when its parent exits. A
+ * A separate process that kills a command's processes at its deadline, and those of all commands when its parent exits. A
  * command therefore stops with its lease even if `tenure run` or `tenure work` is stopped (SIGSTOP) or killed
  * (SIGKILL).
  *
@@ -10,6 +10,7 @@
 import { createInterface } from 'node:readline';
 import { hostMs } from '../../local/process/host-clock.js';
 import type { Deadline, DeadlineMessage } from './deadline-enforcer-client.js';
+import { signalSession } from './session.js';
 import { SHUTDOWN_SIGNALS } from './shutdown-signals.js';
 
 /** Timers stop while the machine is suspended, so the clocks are also polled. */
@@ -18,13 +19,7 @@ const CHECK_EVERY_MS = 1_000;
 /** By process group. */
 const deadlines = new Map<number, Deadline>();
 let timer: NodeJS.Timeout | undefined;
-const kill = (group: number) => {
-  try {
-    process.kill(-group, 'SIGKILL');
-  } catch {
-    // The group has already exited.
-  }
-};
+const kill = (group: number) => signalSession(group, 'SIGKILL');
 const check = () => {
   clearTimeout(timer);
   let nextMs = CHECK_EVERY_MS;

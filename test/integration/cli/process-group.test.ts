@@ -3,7 +3,9 @@ import { once } from 'node:events';
 import { symlinkSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { describe, expect, onTestFinished } from 'vitest';
+import { statOf } from '../../../lib/base/proc.js';
 import { ProcessGroup } from '../../../lib/cli/process/process-group.js';
+import { signalProcess } from '../../../lib/cli/process/session.js';
 import { warnOfLostVariables } from '../../../lib/cli/process/shell-environment.js';
 import { argumentsOf } from '../../support/guardians.js';
 import { ON_LINUX } from '../../support/skips.js';
@@ -55,6 +57,30 @@ describe('the environment', () => {
 });
 
 describe('stopping a command', () => {
+  /** A script that starts one child under `timeout`, and one in a session of its own. */
+  async function withChildren() {
+    const child = `sh -c 'echo $$; exec sleep 1000'`;
+    const { group } = groupOf(['sh', '-c', `setsid ${child} >&2 & timeout 1000 ${child}; :`]);
+    group.start();
+    const pidOn = async (stream) => Number(await once(stream, 'data'));
+    const [timed, daemon] = await Promise.all([pidOn(group.piped.stdout), pidOn(group.piped.stderr)]);
+    onTestFinished(() => void [timed, daemon].map((pid) => signalProcess(pid, 'SIGKILL')));
+    return { group, running: () => [timed, daemon].map((pid) => statOf(pid)?.isZombie === false) };
+  }
+
+  test.for([0, 60_000])('ends a child under `timeout`, but no daemon (grace period %i ms)', ON_LINUX, async (ms) => {
+    const { group, running } = await withChildren();
+    await group.end(ms);
+    expect(running()).toEqual([false, true]);
+  });
+
+  test('finds that child after the command itself has ended', ON_LINUX, async () => {
+    const { group } = await withChildren();
+    group.signalCommand('SIGKILL');
+    await group.ended;
+    expect(group.isAlive()).toBe(true);
+  });
+
   test('warns once if a process outlives it and must be killed', async () => {
     const { group, warnings } = groupOf(['sh', '-c', `(trap '' TERM; echo; exec sleep 1000) & wait`]);
     group.start();

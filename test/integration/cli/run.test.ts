@@ -275,7 +275,8 @@ describe.concurrent('tenure run', () => {
   test('SIGSTOP beyond the lease: the command is dead before the next one runs', async ({ cli, scene }) => {
     const file = cli.file('runs');
     const ticker = [process.execPath, '-e', TICKER];
-    const ada = startCandidate(cli, scene.name, 'ada', ticker, [...LEASE, '--drain', '1s']);
+    const inScript = ['sh', '-c', 'timeout 600 "$@"; :', 'sh', ...ticker]; // in a process group of its own
+    const ada = startCandidate(cli, scene.name, 'ada', inScript, [...LEASE, '--drain', '1s']);
     await until('ada works', () => linesOf(file).length > 0);
     const ben = startCandidate(cli, scene.name, 'ben', ticker, [...LEASE, '--drain', '1s']);
     await ben.waitForOutput('campaigning for');
