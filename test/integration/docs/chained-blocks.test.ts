@@ -19,6 +19,8 @@ const PROGRAMS = [
   'mkdir',
   'cp',
   'mv',
+  'curl',
+  'dig',
 ];
 
 /** @param failingCall the number of the call that exits with 1 */
@@ -48,6 +50,7 @@ describe.each([
   'build-gateway-image',
   'enable-etcd-users',
   'invoke-locally',
+  'register-and-resolve',
 ])('%s', (marker) => {
   const block = codeAt(marker);
   const variables = [...new Set(block.match(/(?<=\$\{?)[A-Z_]+/g))];

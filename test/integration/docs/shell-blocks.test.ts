@@ -91,6 +91,19 @@ describe.concurrent('the migration', () => {
   });
 });
 
+test("the help's piped list is submitted whole or not at all, and only once", async ({ cli }) => {
+  const { tableName } = await freshTable();
+  const run = (block: string) => paste(cli, block, { TENURE_TABLE: tableName, TENURE_WORK_TABLE: `${tableName}-work` });
+  const example = (await exampleOf('submit', 'seq 1 100')).replace('seq 1 100', 'seq 1 3').replace(' --wait', '');
+  await run('tenure table create --tasks');
+
+  await run(`seq() { echo 7; return 1; }\n${example}`);
+  await run(example);
+  await run(example);
+  await run('tenure tasks shop/squares --json > tasks.json');
+  expect(JSON.parse(textOf(cli, 'tasks.json'))).toHaveLength(3);
+});
+
 describe.concurrent('an example that writes a file', () => {
   test.for([
     ['table print', 'tenure.yaml'],

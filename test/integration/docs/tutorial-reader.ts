@@ -150,7 +150,7 @@ export class TutorialReader {
   /** Runs the next block, a `kill`, with the reader's own process id. */
   killNext(expected: string, pid: number): Promise<string> {
     expect(pid).toBeGreaterThan(1);
-    return this.start(this.next('sh', expected).replace(/^(kill(?: -\w+)?) \d+/, `$1 ${pid}`)).succeeds();
+    return this.start(this.next('sh', expected).replace(/^(kill(?: -\w+)?) PID\b/, `$1 ${pid}`)).succeeds();
   }
 
   runNextInClone(expected: string): Promise<string> {

@@ -25,3 +25,8 @@ test('the manual shows the program of the sidecar example', () => {
   const installed = read('examples/sidecar/reporter.py').replace(/^(import sys|sys\.path\..*)\n/gm, '');
   expect(codeAt('sidecar-program')).toContain(installed);
 });
+
+test('no page kills a sample process id, which on another machine is some other program', () => {
+  const kills = PAGES.flatMap((page) => read(page).match(/^ *kill (-\w+ )?\d.*/gm) ?? []);
+  expect(kills).toEqual([]);
+});

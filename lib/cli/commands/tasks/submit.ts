@@ -95,7 +95,7 @@ Examples:
   $ tenure submit shop/sums '[1, 2, 4]' --key order-17 --replace
   $ tenure submit shop/sums --file orders.jsonl --key import-7
   $ tenure submit shop/mail --file customers.jsonl --key welcome --key-field id
-  $ seq 1 100 | tenure submit shop/squares --file - --wait --json | jq .value`,
+  $ list=$(seq 1 100) && printf '%s\\n' "$list" | tenure submit shop/squares --file - --key n --wait --json | jq .value`,
     )
     .action(toAction(submit));
 }
