@@ -5,7 +5,8 @@
 #
 # It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
 # the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command's
-# whole session gets TERM, and KILL at the end of the lease. After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
+# process group gets TERM, then the rest of its session, and all get KILL at the end of the lease.
+# After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
 # TENURE_FENCE is an item for TransactWriteItems, as JSON. Send such transactions one at a time, and repeat one that only
 # TransactionConflict has cancelled. The lease API's transient errors are reported, and retried with a backoff.
 # Processes that the command leaves in its session get 25 s to end, and are then killed, which is a failure. If this script is
@@ -206,33 +207,37 @@ live_groups() {
   cat /proc/[0-9]*/stat 2>/dev/null | LC_ALL=C sed -n "s/.*) [^Z] [0-9]* \([0-9]*\) $command [^)]*\$/\1/p" | sort -u
 }
 has_leftovers() { [ -n "$(live_groups)" ]; }
-signal() {
-  groups=$(live_groups) # first, to spare what the command starts in order to clean up
-  kill "-$1" "-$command" 2>/dev/null || kill "-$1" "$command" 2>/dev/null # the group exists only once setsid has run
-  for group in $groups; do [ "$group" = "$command" ] || kill "-$1" "-$group" 2>/dev/null; done
-}'
+# The group exists only once setsid has run.
+signal_command() { kill "-$1" "-$command" 2>/dev/null || kill "-$1" "$command" 2>/dev/null; }
+signal_groups() { for group in $(live_groups); do kill "-$1" "-$group" 2>/dev/null; done; }
+kill_session() { signal_command KILL; signal_groups KILL; }'
 eval "$session_functions"
 # shellcheck disable=SC2016
 setsid sh -c "$session_functions"'
 command=$2
 while kill -0 "$1"; do sleep 0.2; done
-while signal KILL; has_leftovers; do sleep 0.2; done' guard $$ "$command" >/dev/null 2>&1 &
+while kill_session; has_leftovers; do sleep 0.2; done' guard $$ "$command" >/dev/null 2>&1 &
 guard=$!
 trap '' TSTP # it would stop the heartbeats, but not the command
 next_mono=$((stamp_mono + renew_ms))
-asked= exited= killed=
+asked= asked_others= exited= killed=
 while :; do
   elapsed
   kill -0 "$command" 2>/dev/null || exited=${exited:-$mono}
   [ -z "$exited" ] || has_leftovers || break
   if [ -z "$why" ] && [ "$age" -ge $((hold_ms - step_down_ms)) ]; then why=expired; fi
   if [ -n "$why" ] && [ -z "$asked" ]; then
-    signal TERM
+    signal_command TERM
     asked=$mono
   fi
-  if [ "$age" -ge "$hold_ms" ]; then signal KILL; fi
+  # Until its own group has ended, the command may pass the signal on, and a second one would cut a graceful stop short.
+  if [ -n "$asked" ] && [ -n "$exited" ] && [ -z "$asked_others" ] && ! live_groups | grep -qx "$command"; then
+    signal_groups TERM
+    asked_others=yes
+  fi
+  if [ "$age" -ge "$hold_ms" ]; then kill_session; fi
   if [ -n "$exited" ] && [ $((mono - exited)) -ge $drain_ms ]; then
-    signal KILL
+    kill_session
     killed=yes
   fi
   case $why in

@@ -10,7 +10,7 @@
 import { createInterface } from 'node:readline';
 import { hostMs } from '../../local/process/host-clock.js';
 import type { Deadline, DeadlineMessage } from './deadline-enforcer-client.js';
-import { signalSession } from './session.js';
+import { killSession } from './session.js';
 import { SHUTDOWN_SIGNALS } from './shutdown-signals.js';
 
 /** Timers stop while the machine is suspended, so the clocks are also polled. */
@@ -19,7 +19,6 @@ const CHECK_EVERY_MS = 1_000;
 /** By process group. */
 const deadlines = new Map<number, Deadline>();
 let timer: NodeJS.Timeout | undefined;
-const kill = (group: number) => signalSession(group, 'SIGKILL');
 const check = () => {
   clearTimeout(timer);
   let nextMs = CHECK_EVERY_MS;
@@ -27,7 +26,7 @@ const check = () => {
     const leftMs = Math.min(mono - hostMs(), wall - Date.now());
     if (leftMs > 0) nextMs = Math.min(nextMs, Math.ceil(leftMs));
     else {
-      kill(group);
+      killSession(group);
       deadlines.delete(group);
     }
   }
@@ -43,7 +42,7 @@ createInterface({ input: process.stdin })
     setImmediate(() => setImmediate(() => process.stdout.write(`${n}\n`)));
   })
   .on('close', () => {
-    for (const group of deadlines.keys()) kill(group);
+    for (const group of deadlines.keys()) killSession(group);
     process.exit();
   });
 // Survive the signals that stop the parent. EOF on the pipe ends this process.

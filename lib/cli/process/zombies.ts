@@ -1,17 +1,16 @@
-/** Tells a session that has ended from one that is running, where nothing reaps orphans. */
+/** Tells a process group that has ended from one that is running, where nothing reaps orphans. */
 import { membersOf, statOf } from '../../base/proc.js';
-import { processesIn } from './session.js';
 
 /**
- * Returns a check of whether only zombies are left of a session. A signal cannot tell, because it also reaches zombies,
+ * Returns a check of whether only zombies are left of a group. A signal cannot tell, because it also reaches zombies,
  * and a container without an init process keeps them for ever. The check is false on systems without `/proc`.
  */
-export function zombieCheck(session: number): () => boolean {
-  let running = session; // checked first, to avoid reading all processes
+export function zombieCheck(group: number): () => boolean {
+  let running = group; // checked first, to avoid reading all processes
   return () => {
     const known = statOf(running);
-    if (known?.session === session && !known.isZombie) return false;
-    const members = processesIn(session);
+    if (known?.group === group && !known.isZombie) return false;
+    const members = membersOf(group);
     running = members.find(({ isZombie }) => !isZombie)?.pid ?? running;
     return members.length > 0 && members.every(({ isZombie }) => isZombie);
   };

@@ -74,7 +74,27 @@ describe('stopping a command', () => {
     expect(running()).toEqual([false, true]);
   });
 
-  test('finds that child after the command itself has ended', ON_LINUX, async () => {
+  test('leaves such a child alone if the command succeeds by itself', ON_LINUX, async () => {
+    const { group } = groupOf(['sh', '-c', `timeout 1000 sh -c 'echo $$; exec sleep 1000' & read -r _`]);
+    group.start();
+    const child = Number(await once(group.piped.stdout, 'data'));
+    onTestFinished(() => void signalProcess(child, 'SIGKILL'));
+    group.piped.stdin.end('\n');
+    await group.ended;
+    await group.end(0);
+    expect([group.isAlive(), statOf(child)?.isZombie]).toEqual([false, false]);
+  });
+
+  test('lets a wrapper pass the signal on to its child, and sends none itself', ON_LINUX, async () => {
+    const child = `sh -c 'trap "echo TERM" TERM; trap "echo USR1; exit" USR1; echo; while :; do sleep 0.05; done'`;
+    const { group } = groupOf(['bash', '-c', `set -m; trap 'sleep 0.3; kill -USR1 $!' TERM; ${child} & wait; wait`]);
+    group.start();
+    await once(group.piped.stdout, 'readable');
+    const [isKilled, output] = await Promise.all([group.end(60_000), text(group.piped.stdout)]);
+    expect([isKilled, output.trim()]).toEqual([false, 'USR1']);
+  });
+
+  test('finds that child after the command has been killed', ON_LINUX, async () => {
     const { group } = await withChildren();
     group.signalCommand('SIGKILL');
     await group.ended;
