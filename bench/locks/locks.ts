@@ -16,7 +16,7 @@ import { engineClient, engineEnv, startEngine } from '../../lib/local/engine/eng
 import { endWithParent } from '../../lib/local/process/end-with-parent.js';
 import { Mutex } from '../../lib/recipes/index.js';
 import { mutexKeys } from '../../lib/recipes/lock-keys.js';
-import { batchesOf } from '../../lib/tasks/workforce/tasks/batches.js';
+import { batchesOf } from '../../lib/tasks/workforce/store/batches.js';
 import { startProxy } from '../../test/support/fault-proxy.js';
 import type { Options } from '../options.js';
 import { bundle, FASTEST_ENGINE, installPeers } from '../setup.js';

@@ -2,7 +2,7 @@
 import type { Departure } from '../tasks/cluster/departures.js';
 import type { Member } from '../tasks/cluster/index.js';
 import type { LaneView } from '../tasks/workforce/index.js';
-import type { FailureCounts } from '../tasks/workforce/overview.js';
+import type { FailureCounts } from '../tasks/workforce/operator/overview.js';
 import type { PauseView } from './pause-view.js';
 import type { Reading } from './sample.js';
 

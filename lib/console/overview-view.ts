@@ -1,7 +1,7 @@
 /** The JSON that the overview page receives. */
 
 import { needsOperator } from '../recipes/operator/table-scan.js';
-import type { FailureCounts } from '../tasks/workforce/overview.js';
+import type { FailureCounts } from '../tasks/workforce/operator/overview.js';
 import type { ShownJob } from './console-events.js';
 import type { LockList } from './locks-view.js';
 import type { PauseView } from './pause-view.js';

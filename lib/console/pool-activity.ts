@@ -3,13 +3,13 @@
  * index does not say whether a task is running, so some of the due tasks are read.
  */
 import { TenureError } from '../base/errors.js';
-import type { PoolContext } from '../tasks/workforce/context.js';
-import { laneNumbers, mapInBatches, unlessDenied } from '../tasks/workforce/overview.js';
-import { batchesOf } from '../tasks/workforce/tasks/batches.js';
-import type { Due } from '../tasks/workforce/tasks/due.js';
-import { withRetries } from '../tasks/workforce/tasks/requests.js';
-import { type IndexEntry, MAX_READ_BATCH, type TaskRecord } from '../tasks/workforce/tasks/store.js';
-import { type PoolWorkers, readWorkers, type WorkerCounts } from '../tasks/workforce/worker-liveness.js';
+import { laneNumbers, mapInBatches, unlessDenied } from '../tasks/workforce/operator/overview.js';
+import { type PoolWorkers, readWorkers, type WorkerCounts } from '../tasks/workforce/operator/worker-liveness.js';
+import type { PoolContext } from '../tasks/workforce/pool/context.js';
+import { withRetries } from '../tasks/workforce/pool/requests.js';
+import { batchesOf } from '../tasks/workforce/store/batches.js';
+import type { Due } from '../tasks/workforce/store/due.js';
+import { type IndexEntry, MAX_READ_BATCH, type TaskRecord } from '../tasks/workforce/store/task-record.js';
 
 /** The index entries that are read of each priority: in the whole pool, and at least in each lane. */
 const ENTRIES = { perPool: 1_000, perLane: 10 };

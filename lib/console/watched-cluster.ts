@@ -10,7 +10,7 @@ import { HeartbeatTracker } from '../tasks/cluster/heartbeat-tracker.js';
 import { isLive } from '../tasks/cluster/member.js';
 import { listPools, Workforce } from '../tasks/workforce/index.js';
 import { assignerElectionOf } from '../tasks/workforce/lanes/assigner-channel.js';
-import { countFailures } from '../tasks/workforce/overview.js';
+import { countFailures } from '../tasks/workforce/operator/overview.js';
 import type { ClusterView, LeaderView, PoolView } from './cluster-view.js';
 import { failingLanes, runsShards } from './failing-lanes.js';
 import type { MemberCounts, PoolSummary } from './overview-view.js';

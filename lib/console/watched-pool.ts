@@ -2,9 +2,9 @@
 import type { JsonText } from '../base/json-text.js';
 import { escapeInvisible } from '../base/plain-text.js';
 import type { TaskView, Workforce } from '../tasks/workforce/index.js';
-import { laneNumbers, viewsOf } from '../tasks/workforce/overview.js';
-import { reasonOf } from '../tasks/workforce/tasks/explain.js';
-import { readWorkers } from '../tasks/workforce/worker-liveness.js';
+import { reasonOf } from '../tasks/workforce/operator/explain.js';
+import { laneNumbers, viewsOf } from '../tasks/workforce/operator/overview.js';
+import { readWorkers } from '../tasks/workforce/operator/worker-liveness.js';
 import { ActivityTracker } from './activity-tracker.js';
 import { ImpossibleAction, type TaskAction } from './console-source.js';
 import { readFailingLanes, runsShards } from './failing-lanes.js';

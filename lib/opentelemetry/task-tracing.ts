@@ -9,10 +9,10 @@ import {
   type Tracer,
   trace,
 } from '@opentelemetry/api';
-import { describeFailure, summaryOf } from '../tasks/workforce/tasks/failure.js';
-import { nextTryOf } from '../tasks/workforce/tasks/handler-errors.js';
-import type { TaskInstrumentation } from '../tasks/workforce/tasks/instrumentation.js';
-import { isTracestate, type TraceContext } from '../tasks/workforce/tasks/trace-context.js';
+import { nextTryOf } from '../tasks/workforce/pool/handler-errors.js';
+import type { TaskInstrumentation } from '../tasks/workforce/pool/instrumentation.js';
+import { describeFailure, summaryOf } from '../tasks/workforce/store/failure.js';
+import { isTracestate, type TraceContext } from '../tasks/workforce/store/trace-context.js';
 
 /** Independent of the configured propagator, because a task stores W3C trace context and nothing else. */
 export const taskTracing = (tracer: Tracer): TaskInstrumentation => ({

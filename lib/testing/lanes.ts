@@ -11,13 +11,13 @@ import { type HealthCheck, resolveHealthCheck } from '../election/options.js';
 import type { JobContext } from '../jobs/context.js';
 import type { LeaseKeys } from '../lease/key.js';
 import type { LeaseStore } from '../lease/store.js';
-import type { PoolContext } from '../tasks/workforce/context.js';
 import { HeldLane } from '../tasks/workforce/lanes/held-lane.js';
 import { type LaneProgram, LaneRunner } from '../tasks/workforce/lanes/lane-runner.js';
 import type { LaneCheck, LaneWork, OwnOptions } from '../tasks/workforce/lanes/owned-lane.js';
-import type { LanePlan } from '../tasks/workforce/lanes/plan.js';
 import type { WorkerSession } from '../tasks/workforce/lanes/session.js';
 import { MAX_LANES } from '../tasks/workforce/lanes/settings.js';
+import type { PoolContext } from '../tasks/workforce/pool/context.js';
+import type { LanePlan } from '../tasks/workforce/store/plan.js';
 
 /** A cluster's default. */
 const POLL_MS = 1_000;

@@ -3,7 +3,7 @@ import type { Context } from 'hono';
 import type * as z from 'zod';
 import { jsonLine, jsonMembers, stringifyJson } from '../../base/json-source.js';
 import { JsonText } from '../../base/json-text.js';
-import { MAX_JSON_BYTES } from '../../tasks/workforce/tasks/dynamodb.js';
+import { MAX_JSON_BYTES } from '../../tasks/workforce/store/task-store.js';
 import { bodyWithText } from '../api/request-parsing.js';
 
 /** Parses and validates the body, in which `field` becomes a {@link JsonText}. */

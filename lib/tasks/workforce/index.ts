@@ -4,25 +4,25 @@
  */
 
 export { JsonText } from '../../base/json-text.js';
-export type { LaneCheckpointOptions, LaneOperator } from './lanes/lane-operator.js';
 export type { LaneCheck, LaneWork, OwnedLane, OwnOptions } from './lanes/owned-lane.js';
-export type { LaneView, ListedState, Paused, TaskCounts, TaskList, TaskView } from './overview.js';
-export type { Cancelled } from './tasks/cancel-all.js';
-export type { Handler, Task } from './tasks/claim.js';
-export type { Dismissed, DismissOptions } from './tasks/dismiss.js';
-export type { Priority } from './tasks/due.js';
-export type { TaskErrorEvent, TaskEvent, TaskEvents } from './tasks/events.js';
-export type { TaskFailure } from './tasks/failure.js';
-export { NonRetryableError, PostponeError, RetryAfterError } from './tasks/handler-errors.js';
-export type { BackoffOptions } from './tasks/policy.js';
-export type { EarlierOutcome, Retried, RetryOptions } from './tasks/redrive.js';
-export type { TaskResult } from './tasks/results.js';
-export type { RetryableState, TaskState } from './tasks/store.js';
-export type { RescheduleOptions, SubmitOptions, Submitted } from './tasks/submission.js';
-export type { TaskFence, TaskWrite } from './tasks/task-fence.js';
-export type { TraceContext } from './tasks/trace-context.js';
-export { createWorkTable } from './tasks/work-table.js';
-export type { Worker } from './worker.js';
+export type { Cancelled } from './operator/cancel-all.js';
+export type { Dismissed, DismissOptions } from './operator/dismiss.js';
+export type { LaneCheckpointOptions, LaneOperator } from './operator/lane-operator.js';
+export type { LaneView, ListedState, Paused, TaskCounts, TaskList, TaskView } from './operator/overview.js';
+export type { EarlierOutcome, Retried, RetryOptions } from './operator/redrive.js';
+export type { TaskErrorEvent, TaskEvent, TaskEvents } from './pool/events.js';
+export { NonRetryableError, PostponeError, RetryAfterError } from './pool/handler-errors.js';
+export type { Handler, Task } from './run/claim.js';
+export type { Worker } from './run/worker.js';
+export type { Priority } from './store/due.js';
+export type { TaskFailure } from './store/failure.js';
+export type { BackoffOptions } from './store/policy.js';
+export type { TaskFence, TaskWrite } from './store/task-fence.js';
+export type { RetryableState, TaskState } from './store/task-record.js';
+export type { TraceContext } from './store/trace-context.js';
+export { createWorkTable } from './store/work-table.js';
+export type { TaskResult } from './submit/results.js';
+export type { RescheduleOptions, SubmitOptions, Submitted } from './submit/submission.js';
 export {
   type CancelAllOptions,
   type CountsOptions,

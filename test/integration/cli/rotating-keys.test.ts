@@ -1,7 +1,7 @@
 /** The long-running commands, when their token expires. */
 import { DeleteTableCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
-import { createWorkTable } from '../../../lib/tasks/workforce/tasks/work-table.js';
+import { createWorkTable } from '../../../lib/tasks/workforce/store/work-table.js';
 import { rotatingKeys } from '../../support/rotating-keys.js';
 import type { Scene } from '../../support/scene.js';
 import { until } from '../../support/until.js';

@@ -11,7 +11,7 @@ import { createTable, Election, type Leadership } from '../../../lib/index.js';
 import { engineEnv } from '../../../lib/local/engine/engine.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
-import { Due } from '../../../lib/tasks/workforce/tasks/due.js';
+import { Due } from '../../../lib/tasks/workforce/store/due.js';
 import { JsonApi } from '../../support/cells/etcd/json-api.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { manualClock } from '../../support/manual-clock.js';

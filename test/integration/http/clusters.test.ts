@@ -5,7 +5,7 @@ import { realClock } from '../../../lib/base/clock.js';
 import { engineClient } from '../../../lib/local/engine/engine.js';
 import { Cluster } from '../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
-import type { TaskRunner } from '../../../lib/tasks/workforce/tasks/runner.js';
+import type { TaskRunner } from '../../../lib/tasks/workforce/run/runner.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { type Scene, test } from '../../support/scene.js';
 import { until } from '../../support/until.js';

@@ -13,7 +13,7 @@ const assign = at('lib/tasks/workforce/lanes/assign.ts');
 const assigner = at('lib/tasks/workforce/lanes/assigner.ts');
 const session = at('lib/tasks/workforce/lanes/session.ts');
 const takeovers = at('lib/tasks/workforce/lanes/takeovers.ts');
-const blame = at('lib/tasks/workforce/tasks/blame.ts');
+const blame = at('lib/tasks/workforce/blame/blame.ts');
 
 const CHAOS = { scenario: 'clusters under random faults' };
 const WATCHERS = { scenario: 'watchers and discovery know of a kill, a join and a leave at once' };

@@ -4,8 +4,8 @@ import { at, type Mutant } from './mutant.js';
 const runner = at('lib/tasks/workforce/lanes/lane-runner.ts');
 const term = at('lib/tasks/workforce/lanes/lane-term.ts');
 const progress = at('lib/tasks/workforce/lanes/lane-progress.ts');
-const operator = at('lib/tasks/workforce/lanes/lane-operator.ts');
-const store = at('lib/tasks/workforce/lanes/checkpoint-store.ts');
+const operator = at('lib/tasks/workforce/operator/lane-operator.ts');
+const store = at('lib/tasks/workforce/store/checkpoint-store.ts');
 const use = at('lib/tasks/workforce/lanes/pool-use.ts');
 const session = at('lib/tasks/workforce/lanes/session.ts');
 const assigner = at('lib/tasks/workforce/lanes/assigner.ts');
@@ -14,7 +14,7 @@ const workforce = at('lib/tasks/workforce/workforce.ts');
 const directory = at('lib/tasks/cluster/directory.ts');
 const registration = at('lib/tasks/cluster/registration.ts');
 const watch = at('lib/tasks/cluster/watch.ts');
-const requests = at('lib/tasks/workforce/tasks/requests.ts');
+const requests = at('lib/tasks/workforce/pool/requests.ts');
 const context = at('lib/tasks/cluster/context.ts');
 
 export const SHARD_MUTANTS: readonly Mutant[] = [

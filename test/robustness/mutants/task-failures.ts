@@ -1,10 +1,10 @@
 /** Mutants of failed tasks: explicit retries, results that cannot be stored, and parents of a closing pool. */
 import { at, type Mutant } from './mutant.js';
 
-const tasks = at('lib/tasks/workforce/tasks/dynamodb.ts');
-const redrive = at('lib/tasks/workforce/tasks/redrive.ts');
-const claim = at('lib/tasks/workforce/tasks/claim.ts');
-const wait = at('lib/tasks/workforce/tasks/parent-wait.ts');
+const tasks = at('lib/tasks/workforce/store/task-store.ts');
+const redrive = at('lib/tasks/workforce/operator/redrive.ts');
+const claim = at('lib/tasks/workforce/run/claim.ts');
+const wait = at('lib/tasks/workforce/submit/parent-wait.ts');
 
 const TWICE = { scenario: 'a retry lands a second time after its task has failed again' };
 const PARENT = { scenario: 'the only pool closes while a handler awaits a task that has not started' };

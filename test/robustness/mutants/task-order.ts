@@ -1,7 +1,7 @@
 /** Mutants of the order in which waiting tasks start. */
 import { at, type Mutant } from './mutant.js';
 
-const queue = at('lib/tasks/workforce/tasks/task-queue.ts');
+const queue = at('lib/tasks/workforce/run/task-queue.ts');
 const turnIn = (where: string) => ({ scenario: `old tasks get their turn in ${where}` });
 
 export const TASK_ORDER_MUTANTS: readonly Mutant[] = [

@@ -7,16 +7,16 @@ const heldLane = at('lib/tasks/workforce/lanes/held-lane.ts');
 const assigner = at('lib/tasks/workforce/lanes/assigner.ts');
 const session = at('lib/tasks/workforce/lanes/session.ts');
 const claimants = at('lib/tasks/workforce/lanes/claimants.ts');
-const take = at('lib/tasks/workforce/tasks/take.ts');
-const queue = at('lib/tasks/workforce/tasks/task-queue.ts');
-const running = at('lib/tasks/workforce/tasks/running-claim.ts');
-const plans = at('lib/tasks/workforce/lanes/dynamodb.ts');
-const tasks = at('lib/tasks/workforce/tasks/dynamodb.ts');
-const runner = at('lib/tasks/workforce/tasks/runner.ts');
-const groups = at('lib/tasks/workforce/tasks/groups.ts');
-const claim = at('lib/tasks/workforce/tasks/claim.ts');
-const fence = at('lib/tasks/workforce/tasks/task-fence.ts');
-const worker = at('lib/tasks/workforce/worker.ts');
+const take = at('lib/tasks/workforce/run/take.ts');
+const queue = at('lib/tasks/workforce/run/task-queue.ts');
+const running = at('lib/tasks/workforce/run/running-claim.ts');
+const plans = at('lib/tasks/workforce/store/plan-store.ts');
+const tasks = at('lib/tasks/workforce/store/task-store.ts');
+const runner = at('lib/tasks/workforce/run/runner.ts');
+const groups = at('lib/tasks/workforce/store/groups.ts');
+const claim = at('lib/tasks/workforce/run/claim.ts');
+const fence = at('lib/tasks/workforce/store/task-fence.ts');
+const worker = at('lib/tasks/workforce/run/worker.ts');
 
 const ANSWERS = { scenario: 'every response to a task write is lost once' };
 const LATE_END = { scenario: "a crashed worker's result lands after another has claimed the task" };
@@ -185,7 +185,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 188,
     name: 'tasks that were lost together restart together',
     breaks: 'they do not restart together',
-    patches: [at('lib/tasks/workforce/tasks/blame.ts')('MAX_BACKOFF_LEASES = 4', 'MAX_BACKOFF_LEASES = 0')],
+    patches: [at('lib/tasks/workforce/blame/blame.ts')('MAX_BACKOFF_LEASES = 4', 'MAX_BACKOFF_LEASES = 0')],
     by: { scenario: 'tasks with maxDeaths losses restart apart, within four leases' },
   },
   {
@@ -296,7 +296,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 203,
     name: 'a retry waits for a time set by a wrong clock',
     breaks: 'all tasks have ended',
-    patches: [at('lib/tasks/workforce/tasks/due.ts')("(delay !== '!' && at > now + maxBackoffMs(delay))", 'false')],
+    patches: [at('lib/tasks/workforce/store/due.ts')("(delay !== '!' && at > now + maxBackoffMs(delay))", 'false')],
     by: { scenario: 'a retry scheduled by a clock that is an hour ahead does not wait an hour' },
   },
   {
@@ -342,7 +342,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: 'submissions to a group do not wait for each other',
     breaks: 'all have failed',
     patches: [
-      at('lib/tasks/workforce/tasks/submission.ts')('Promise.resolve(appending.get(group))', 'Promise.resolve()'),
+      at('lib/tasks/workforce/submit/submission.ts')('Promise.resolve(appending.get(group))', 'Promise.resolve()'),
     ],
     by: { scenario: 'a failed submission is not overtaken by those queued behind it' },
   },
@@ -370,7 +370,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     name: "a list's transaction counts as stored although it has failed",
     breaks: 'all tasks have ended',
     patches: [
-      at('lib/tasks/workforce/tasks/submission.ts')(
+      at('lib/tasks/workforce/submit/submission.ts')(
         'tasks.length, send))) return false;',
         'tasks.length, send))) return true;',
       ),

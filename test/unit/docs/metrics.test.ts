@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { measureElections } from '../../../lib/election/metrics.js';
 import { PrometheusMeter } from '../../../lib/http/server/prometheus.js';
 import { instrumentLocks } from '../../../lib/opentelemetry/index.js';
-import { measureTasks } from '../../../lib/tasks/workforce/tasks/metrics.js';
+import { measureTasks } from '../../../lib/tasks/workforce/pool/metrics.js';
 import { TestWorld } from '../../../lib/testing/index.js';
 import { tableAt } from '../../support/markers.mjs';
 import { startSdk } from '../../support/metrics-sdk.js';

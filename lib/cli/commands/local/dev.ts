@@ -86,7 +86,7 @@ async function dev(call: CommandCall<DevFlags>): Promise<number> {
   const settings = settingsFromFlags(options);
   // Loaded here to keep the start-up of other commands short.
   const { startDatabase } = await import('../../../local/engine/database.js');
-  const { createWorkTable } = await import('../../../tasks/workforce/tasks/work-table.js');
+  const { createWorkTable } = await import('../../../tasks/workforce/store/work-table.js');
   const work = settings && (await (await import('./functions/dev-work.js')).prepareWork(settings, call));
   const database = await startDatabase({ engine, port: port || undefined, file, note }).catch((error: Error) => {
     throw new Failure(error.message.replace(/\s+/g, ' '));

@@ -1,10 +1,10 @@
 /** Compares a file with the tasks that the pool already has, so that an edited file is refused before any of it is submitted. */
 import { TenureError } from '../../../base/errors.js';
 import { isSameJson } from '../../../base/json-text.js';
-import type { PoolContext } from '../../../tasks/workforce/context.js';
-import { batchesOf } from '../../../tasks/workforce/tasks/batches.js';
-import { readEach } from '../../../tasks/workforce/tasks/requests.js';
-import { MAX_READ_BATCH } from '../../../tasks/workforce/tasks/store.js';
+import type { PoolContext } from '../../../tasks/workforce/pool/context.js';
+import { readEach } from '../../../tasks/workforce/pool/requests.js';
+import { batchesOf } from '../../../tasks/workforce/store/batches.js';
+import { MAX_READ_BATCH } from '../../../tasks/workforce/store/task-record.js';
 import type { InputTask } from './task-input.js';
 
 /** Whether the pool has a task's key with the same payload, with another one, or not at all. */

@@ -6,7 +6,7 @@ import { quoted } from '../../../base/shell.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
 import type { Cluster, ClusterOptions } from '../../../tasks/cluster/index.js';
 import type { Workforce } from '../../../tasks/workforce/index.js';
-import { YEAR_MS } from '../../../tasks/workforce/tasks/policy.js';
+import { YEAR_MS } from '../../../tasks/workforce/store/policy.js';
 import type { CommandCall } from '../../command.js';
 import { Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';

@@ -57,7 +57,7 @@ const tasks = (count: number, kind: string): string =>
 async function cancelWaiting(call: CommandCall<CancelFlags>, { pool, title, lookedIn }: OpenPool): Promise<number> {
   const { options, print, note, json } = call;
   const { group } = options;
-  const { BulkCancellation } = await import('../../../tasks/workforce/tasks/cancel-all.js');
+  const { BulkCancellation } = await import('../../../tasks/workforce/operator/cancel-all.js');
   const bulk = new BulkCancellation(pool.context, group);
   const place = group === undefined ? title : `group ${show(group)} of ${title}`;
   await withProgress(

@@ -11,9 +11,9 @@ import { anySet, firstOf, Latch } from '../../../base/latch.js';
 import { decodeText } from '../../../base/text-input.js';
 import { guardianProcess } from '../../../election/guardian/guardian-process.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
-import { Finished, type Task, unstorable } from '../../../tasks/workforce/tasks/claim.js';
-import { MAX_JSON_BYTES } from '../../../tasks/workforce/tasks/dynamodb.js';
-import { PostponeError, ReleaseTask } from '../../../tasks/workforce/tasks/handler-errors.js';
+import { PostponeError, ReleaseTask } from '../../../tasks/workforce/pool/handler-errors.js';
+import { Finished, type Task, unstorable } from '../../../tasks/workforce/run/claim.js';
+import { MAX_JSON_BYTES } from '../../../tasks/workforce/store/task-store.js';
 import {
   type Deadline,
   type DeadlineEnforcerClient,

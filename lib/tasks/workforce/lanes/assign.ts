@@ -5,7 +5,7 @@
 
 import type { HasExpired } from '../../../lease/observed-age.js';
 import type { LeaseRecord } from '../../../lease/record.js';
-import { isReleased, type Lane, suffixOf, type WorkerAck } from './plan.js';
+import { isReleased, type Lane, suffixOf, type WorkerAck } from '../store/plan.js';
 
 /** The assigner's knowledge of a lane's owner. */
 export interface OwnerState {

@@ -1,7 +1,7 @@
 /** A worker's ownership of one lane under one assignment, and the rules for how long it lasts. */
 import type { Instant } from '../../../base/clock.js';
 import { remainingLeaseMs, type Timings } from '../../../lease/timing.js';
-import type { Lane } from './plan.js';
+import type { Lane } from '../store/plan.js';
 import { type LeaseHost, WorkLease } from './work-lease.js';
 
 /**

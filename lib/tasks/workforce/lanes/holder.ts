@@ -5,7 +5,7 @@
 import { sleep } from '../../../base/clock.js';
 import { anySet, type ReadonlyLatch } from '../../../base/latch.js';
 import type { Membership } from '../../cluster/membership.js';
-import type { PoolContext } from '../context.js';
+import type { PoolContext } from '../pool/context.js';
 import type { HeldLane } from './held-lane.js';
 import { otherUseError } from './pool-use.js';
 import { type WorkerRole, WorkerSession } from './session.js';

@@ -10,8 +10,8 @@ import { Fence } from '../../../candidate/fence/fence.js';
 import type { Checkpoint } from '../../../candidate/term/checkpoint.js';
 import { electionKeys, type LeaseKeys } from '../../../lease/key.js';
 import type { TermOwnership } from '../../../lease/store.js';
-import type { PoolContext } from '../context.js';
-import { workSignal } from '../work-signal.js';
+import type { PoolContext } from '../pool/context.js';
+import { workSignal } from '../pool/work-signal.js';
 import type { HeldLane } from './held-lane.js';
 import type { OwnedLane } from './owned-lane.js';
 

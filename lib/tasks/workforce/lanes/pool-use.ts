@@ -3,7 +3,7 @@
  * shard owner's lanes would never start. So the assigner fixes the pool's use with its first workers.
  */
 import { show, TenureError } from '../../../base/errors.js';
-import type { LanePlan, PoolUse, WorkerAck } from './plan.js';
+import type { LanePlan, PoolUse, WorkerAck } from '../store/plan.js';
 
 export const useOfWorker = ({ hasTasks }: Pick<WorkerAck, 'hasTasks'>): PoolUse =>
   hasTasks === undefined ? 'shards' : 'tasks';

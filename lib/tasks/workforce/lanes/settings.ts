@@ -1,7 +1,7 @@
 /** The settings of a pool that its first user fixes. */
 import { badOption } from '../../../base/option-checks.js';
 import { plainTableName } from '../../../dynamo/table-name.js';
-import type { PlanStore } from './dynamodb.js';
+import type { PlanStore } from '../store/plan-store.js';
 
 const DEFAULT_LANES = 64;
 export const MAX_LANES = 1_024;

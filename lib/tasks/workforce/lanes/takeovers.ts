@@ -13,7 +13,7 @@
  * item, a lease after its release.
  */
 import type { Timings } from '../../../lease/timing.js';
-import { isInPlan, type LanePlan, type Takeover } from './plan.js';
+import { isInPlan, type LanePlan, type Takeover } from '../store/plan.js';
 
 const SHORT_PAUSE_MS = 30_000;
 

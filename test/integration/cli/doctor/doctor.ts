@@ -7,7 +7,7 @@ import { policyOf, statementsOf } from '../../../../lib/cli/commands/local/print
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
 import { TABLES, type TableKind, tableSchema } from '../../../../lib/names/tables.js';
-import { createWorkTable } from '../../../../lib/tasks/workforce/tasks/work-table.js';
+import { createWorkTable } from '../../../../lib/tasks/workforce/store/work-table.js';
 import { answers, type Defect, describedAs, startDefectiveEndpoint } from '../../../support/dynamo-rules/defects.js';
 import { type PolicyStatement, tableArn } from '../../../support/dynamo-rules/policy.js';
 import { type RuledRequest, type RulesOptions, startRulesProxy } from '../../../support/dynamo-rules/proxy.js';

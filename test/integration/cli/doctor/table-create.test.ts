@@ -2,7 +2,7 @@
 import { describe, expect } from 'vitest';
 import { createTable, describeTable, ttlAttributeOf } from '../../../../lib/dynamo/table.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
-import { createWorkTable } from '../../../../lib/tasks/workforce/tasks/work-table.js';
+import { createWorkTable } from '../../../../lib/tasks/workforce/store/work-table.js';
 import { describedAs, GLOBAL_TABLE, refuses } from '../../../support/dynamo-rules/defects.js';
 import { tenure } from '../in-process.js';
 import { type Account, type Conditions, test } from './doctor.js';

@@ -3,8 +3,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { TaskCommands } from '../../../../lib/cli/commands/tasks/task-command.js';
 import type { DeadlineEnforcerClient } from '../../../../lib/cli/process/deadline-enforcer-client.js';
 import { zombieCheck } from '../../../../lib/cli/process/zombies.js';
-import { Finished, type Task } from '../../../../lib/tasks/workforce/tasks/claim.js';
-import { ReleaseTask } from '../../../../lib/tasks/workforce/tasks/handler-errors.js';
+import { ReleaseTask } from '../../../../lib/tasks/workforce/pool/handler-errors.js';
+import { Finished, type Task } from '../../../../lib/tasks/workforce/run/claim.js';
 import { ON_LINUX } from '../../../support/skips.js';
 import { until } from '../../../support/until.js';
 

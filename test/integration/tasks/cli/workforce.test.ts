@@ -13,7 +13,7 @@ import { makeProgram } from '../../../../lib/cli/program.js';
 import { engineClient, engineEnv } from '../../../../lib/local/engine/engine.js';
 import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../../lib/tasks/workforce/index.js';
-import { taskKey } from '../../../../lib/tasks/workforce/tasks/dynamodb.js';
+import { taskKey } from '../../../../lib/tasks/workforce/store/task-store.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import type { Scene } from '../../../support/scene.js';
 import { until } from '../../../support/until.js';

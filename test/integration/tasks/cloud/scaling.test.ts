@@ -8,7 +8,7 @@ import { engineEnv } from '../../../../lib/local/engine/engine.js';
 import { writeMetrics } from '../../../../lib/serverless/telemetry.js';
 import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../../lib/tasks/workforce/index.js';
-import { Doorbell } from '../../../../lib/tasks/workforce/tasks/doorbell.js';
+import { Doorbell } from '../../../../lib/tasks/workforce/store/doorbell.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { freshTable } from '../../../support/table.js';
 import { until } from '../../../support/until.js';

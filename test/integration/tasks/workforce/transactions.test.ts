@@ -5,7 +5,7 @@ import { afterAll, expect, inject, onTestFinished, test, vi } from 'vitest';
 import { Election } from '../../../../lib/index.js';
 import { Cluster } from '../../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../../lib/tasks/workforce/index.js';
-import { taskKey } from '../../../../lib/tasks/workforce/tasks/dynamodb.js';
+import { taskKey } from '../../../../lib/tasks/workforce/store/task-store.js';
 import { startConflictProxy } from '../../../support/dynamo-rules/conflict-proxy.js';
 import { ignoreStalls } from '../../../support/ignore-stalls.js';
 import { freshTable } from '../../../support/table.js';

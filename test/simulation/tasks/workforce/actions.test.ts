@@ -10,7 +10,7 @@ import {
   type Task,
   type Workforce,
 } from '../../../../lib/tasks/workforce/index.js';
-import { reasonOf } from '../../../../lib/tasks/workforce/tasks/explain.js';
+import { reasonOf } from '../../../../lib/tasks/workforce/operator/explain.js';
 import { NO_FAULT, optional } from '../../../support/required-faults.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { type WorkerProcess, WorkforceSimulation } from '../../../support/simulation/tasks/workforce/simulation.js';

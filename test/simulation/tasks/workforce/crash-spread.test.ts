@@ -5,8 +5,8 @@
  */
 import { promiseHooks } from 'node:v8';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { takeoverTerms } from '../../../../lib/tasks/workforce/tasks/blame.js';
-import type { TaskRecord } from '../../../../lib/tasks/workforce/tasks/store.js';
+import { takeoverTerms } from '../../../../lib/tasks/workforce/blame/blame.js';
+import type { TaskRecord } from '../../../../lib/tasks/workforce/store/task-record.js';
 import { PROTECTED, UNPROTECTED } from '../../../support/simulation/tasks/cluster/guardians.js';
 import {
   badDeployment,

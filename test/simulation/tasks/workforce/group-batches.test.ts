@@ -2,7 +2,7 @@
 import { ProvisionedThroughputExceededException } from '@aws-sdk/client-dynamodb';
 import { describe, expect, test } from 'vitest';
 import { NonRetryableError } from '../../../../lib/tasks/workforce/index.js';
-import { BulkCancellation } from '../../../../lib/tasks/workforce/tasks/cancel-all.js';
+import { BulkCancellation } from '../../../../lib/tasks/workforce/operator/cancel-all.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { DAY_MS, operatedPool } from '../../../support/simulation/tasks/workforce/operated-pool.js';
 

@@ -2,8 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import { sleep } from '../../../../lib/base/clock.js';
 import { NonRetryableError, RetryAfterError, type Task } from '../../../../lib/tasks/workforce/index.js';
-import { BulkCancellation } from '../../../../lib/tasks/workforce/tasks/cancel-all.js';
-import { reasonOf } from '../../../../lib/tasks/workforce/tasks/explain.js';
+import { BulkCancellation } from '../../../../lib/tasks/workforce/operator/cancel-all.js';
+import { reasonOf } from '../../../../lib/tasks/workforce/operator/explain.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { DAY_MS, operatedPool } from '../../../support/simulation/tasks/workforce/operated-pool.js';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { sleep } from '../../../../lib/base/clock.js';
 import type { OpenSocket } from '../../../../lib/base/udp.js';
 import { type Handler, Workforce } from '../../../../lib/tasks/workforce/index.js';
-import { encodeReply, idOf } from '../../../../lib/tasks/workforce/tasks/end-datagrams.js';
+import { encodeReply, idOf } from '../../../../lib/tasks/workforce/pool/end-datagrams.js';
 import { LEASE_MS } from '../../../support/simulation/tasks/cluster/table.js';
 import { WorkforceSimulation } from '../../../support/simulation/tasks/workforce/simulation.js';
 

@@ -2,8 +2,8 @@
 
 import { describe, expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../../lib/tasks/workforce/index.js';
-import type { Handler, Task } from '../../../../lib/tasks/workforce/tasks/claim.js';
-import type { SubmitOptions } from '../../../../lib/tasks/workforce/tasks/submission.js';
+import type { Handler, Task } from '../../../../lib/tasks/workforce/run/claim.js';
+import type { SubmitOptions } from '../../../../lib/tasks/workforce/submit/submission.js';
 import { keysOfOneLane } from '../../../support/simulation/tasks/workforce/setup.js';
 import {
   LANES,

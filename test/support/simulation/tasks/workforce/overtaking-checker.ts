@@ -1,6 +1,6 @@
 /** Checks "bounded overtaking" (L10) at every claim, from the table's writes alone. */
 import type { Item } from '../../../../../lib/dynamo/item.js';
-import { Due } from '../../../../../lib/tasks/workforce/tasks/due.js';
+import { Due } from '../../../../../lib/tasks/workforce/store/due.js';
 import { LEASE_MS } from '../cluster/table.js';
 import type { WorkforceSimulation } from './simulation.js';
 

@@ -1,6 +1,6 @@
 /** Scenarios in which new tasks keep arriving while some workers are busy or slow. The simulation checks L10. */
 import { SeededRandom } from '../../../../../lib/base/seeded-random.js';
-import { laneOf } from '../../../../../lib/tasks/workforce/tasks/store.js';
+import { laneOf } from '../../../../../lib/tasks/workforce/store/task-record.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { type TaskScript, WorkforceSimulation } from './simulation.js';

@@ -1,6 +1,6 @@
 /** Scenarios in which tasks must not wait, and must not be aborted, whatever happens to their lanes. */
 import { TenureError } from '../../../../../lib/base/errors.js';
-import { Due } from '../../../../../lib/tasks/workforce/tasks/due.js';
+import { Due } from '../../../../../lib/tasks/workforce/store/due.js';
 import { must, scenario } from '../cluster/scenarios.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { done, keysOfOneLane, OWNS, workforceOf } from './setup.js';

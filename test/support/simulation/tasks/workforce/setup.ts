@@ -1,5 +1,5 @@
 /** Setup and wait helpers for workforce scenarios. */
-import { laneOf } from '../../../../../lib/tasks/workforce/tasks/store.js';
+import { laneOf } from '../../../../../lib/tasks/workforce/store/task-record.js';
 import { LEASE_MS } from '../cluster/table.js';
 import { LANES, type WorkerOptions, type WorkerProcess, WorkforceSimulation } from './simulation.js';
 
