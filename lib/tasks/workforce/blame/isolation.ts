@@ -5,14 +5,22 @@
 import { sleep } from '../../../base/clock.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import type { ClusterContext } from '../../cluster/context.js';
-import type { RunningClaim } from '../run/running-claim.js';
+import type { TaskRecord } from '../store/task-record.js';
 import { isLastTry, isSuspect, runsApart } from './blame.js';
 import { Stalls } from './stalls.js';
 import { Turns } from './suspects.js';
 
+interface Claim {
+  readonly task: TaskRecord;
+  /** Set when its worker may start no more tasks. */
+  readonly revoked: ReadonlyLatch;
+  /** Set when its outcome has been recorded. */
+  readonly ended: ReadonlyLatch;
+}
+
 /** A claim that is stored as running alone. */
 interface Sole {
-  readonly claim: RunningClaim;
+  readonly claim: Claim;
   /** Set when another task wants to start. */
   readonly isJoined: Latch;
   /** Set when its mark is gone. */
@@ -28,7 +36,7 @@ export class Isolation {
   readonly stalls: Stalls;
   readonly turns: Turns;
   /** The claims whose handlers are running or about to. */
-  readonly #running = new Set<RunningClaim>();
+  readonly #running = new Set<Claim>();
   #sole: Sole | undefined;
 
   static of(cluster: ClusterContext): Isolation {
@@ -42,7 +50,7 @@ export class Isolation {
   }
 
   /** Whether no other handler has run since this claim's started. Known only on a last try. */
-  isAlone(claim: RunningClaim): boolean {
+  isAlone(claim: Claim): boolean {
     return this.#sole?.claim === claim && !this.#sole.isJoined.isSet;
   }
 
@@ -50,9 +58,9 @@ export class Isolation {
    * Resolves when the claim's handler may start. It waits for the removal of another's mark, for at most a lease.
    * @param returned set when the handler has returned, or will not start
    */
-  async enter(claim: RunningClaim, returned: ReadonlyLatch, mark: Mark): Promise<void> {
+  async enter(claim: Claim, returned: ReadonlyLatch, mark: Mark): Promise<void> {
     const { clock, timings } = this.cluster;
-    const { revoked } = claim.session.lease;
+    const { revoked } = claim;
     this.#running.add(claim);
     returned.onceSet(() => this.#running.delete(claim));
     if (this.#sole !== undefined) {
@@ -65,7 +73,7 @@ export class Isolation {
   }
 
   /** The mark stays until the claim's outcome is stored, or is removed before another handler starts. */
-  async #mark(claim: RunningClaim, mark: Mark): Promise<void> {
+  async #mark(claim: Claim, mark: Mark): Promise<void> {
     const sole = { claim, isJoined: new Latch(), unmarked: new Latch() };
     this.#sole = sole;
     claim.ended.onceSet(() => sole.unmarked.set());

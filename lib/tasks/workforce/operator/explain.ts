@@ -108,7 +108,7 @@ async function awaitedChild(context: PoolContext, task: TaskRecord): Promise<str
   const child = await withRetries(context, () => context.awaited.of(task));
   if (child === undefined) return [];
   const title = `task ${show(child.key)}`;
-  if (child.pool !== context.waker.pool) return [`Its handler last waited for ${title} of pool ${show(child.pool)}.`];
+  if (child.pool !== context.fullName) return [`Its handler last waited for ${title} of pool ${show(child.pool)}.`];
   const isOpen = (await withRetries(context, () => context.tasks.read(child.key)))?.state === 'open';
   return isOpen ? [`Its handler waits for the result of ${title}.`] : [];
 }

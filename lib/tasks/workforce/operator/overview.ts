@@ -208,7 +208,7 @@ export function unlessDenied(error: unknown): undefined {
 export async function reportCounts(context: PoolContext, stop: ReadonlyLatch): Promise<void> {
   while (!stop.isSet && instrumentations().some(({ counted }) => counted !== undefined)) {
     const counts = await countTasks(context, 1000).catch(() => undefined); // polling reports a persistent failure
-    if (counts !== undefined) for (const hooks of instrumentations()) hooks.counted?.(context.waker.pool, counts);
+    if (counts !== undefined) for (const hooks of instrumentations()) hooks.counted?.(context.fullName, counts);
     await sleep(context.cluster.clock, COUNT_EVERY_MS, stop);
   }
 }

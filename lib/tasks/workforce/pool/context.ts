@@ -17,6 +17,8 @@ import type { TaskWaker } from './wake.js';
 export interface PoolContext {
   readonly cluster: ClusterContext;
   readonly pool: string;
+  /** The cluster and the pool, as in `shop/sums`. */
+  readonly fullName: string;
   /** Limits the requests that are sent once per lane. */
   readonly laneLimiter: Limiter;
   readonly plans: PlanStore;

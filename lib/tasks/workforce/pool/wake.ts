@@ -5,11 +5,10 @@
 import { tryParseJson } from '../../../base/json-text.js';
 import { sendDatagram } from '../../../base/udp.js';
 import type { ClusterContext } from '../../cluster/context.js';
-import type { WaitingTask } from '../run/task-queue.js';
 import { Due } from '../store/due.js';
 import type { LanePlan } from '../store/plan.js';
 import type { PlanStore } from '../store/plan-store.js';
-import { laneOf } from '../store/task-record.js';
+import { laneOf, type WaitingTask } from '../store/task-record.js';
 
 /** A submitter or a waiter keeps the workers' addresses for this many polls, unless it finds them outdated. */
 const PLAN_POLLS = 10;
@@ -47,7 +46,7 @@ export class TaskWaker {
   constructor(
     private readonly cluster: Pick<ClusterContext, 'clock' | 'pollMs' | 'sendDatagram'>,
     private readonly plans: PlanStore,
-    readonly pool: string,
+    private readonly pool: string,
   ) {}
 
   /** Call it early, so that the workers' addresses are known once a task is stored. */

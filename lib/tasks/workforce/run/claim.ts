@@ -119,10 +119,10 @@ export class TaskClaim {
 
   constructor(
     private readonly context: PoolContext,
-    private readonly lease: RunningClaim,
+    private readonly claim: RunningClaim,
     private readonly options: HandlerOptions,
   ) {
-    this.#task = lease.task;
+    this.#task = claim.task;
   }
 
   /** Whether it has left the task open for a later try. */
@@ -133,12 +133,12 @@ export class TaskClaim {
   /** Runs the handler, then ends, retries or releases the task. */
   async run(): Promise<void> {
     await this.#runHandler().finally(() => this.#returned.set());
-    if (this.lease.loss === undefined) await this.#excuse();
+    if (this.claim.loss === undefined) await this.#excuse();
   }
 
   async #runHandler(): Promise<void> {
     const task = this.#task;
-    const { lease, context } = this;
+    const { claim, context } = this;
     const verdict = verdictOn(task);
     if (verdict !== undefined) {
       const error = new Error(verdict);
@@ -146,22 +146,22 @@ export class TaskClaim {
       return this.#reportEnd(found, { error, failure: describeFailure(error) });
     }
     const isolation = Isolation.of(context.cluster);
-    await isolation.enter(lease, this.#returned, (isAlone) => this.#markAlone(isAlone));
-    lease.checkClock();
-    if (lease.session.lease.revoked.isSet || lease.over.isSet) {
+    await isolation.enter(claim, this.#returned, (isAlone) => this.#markAlone(isAlone));
+    claim.checkClock();
+    if (claim.revoked.isSet || claim.over.isSet) {
       this.#returned.set();
       return this.#handBack();
     }
-    lease.start();
-    lease.over.onceSet(() => {
-      this.#wasAlone = isolation.isAlone(lease);
+    claim.start();
+    claim.over.onceSet(() => {
+      this.#wasAlone = isolation.isAlone(claim);
     });
     const fence = this.#fence();
     const outcome = await this.#callHandler(fence).then(
       (value) => ({ value }),
       (error: unknown) => ({ error }),
     );
-    if (this.#abandoned.isSet) this.#token = await lease.fenceOff();
+    if (this.#abandoned.isSet) this.#token = await claim.fenceOff();
     if ('error' in outcome) {
       const { error } = outcome;
       this.#mustStop.set();
@@ -173,13 +173,13 @@ export class TaskClaim {
     const found = await this.#send(async () => ({ task: await context.tasks.read(task.key) }));
     if (found?.state !== 'open' || found.attempt !== task.attempt) return this.#reportEnd(found);
     this.#mustStop.set();
-    if (lease.over.isSet) return this.#recordStop();
+    if (claim.over.isSet) return this.#recordStop();
     return this.#recordFailure(new Error('The transaction with `task.fence.complete()` has not committed.'));
   }
 
   #markAlone(isAlone: boolean): Promise<unknown> {
-    const { context, lease } = this;
-    const giveUp = isAlone ? lease.session.lease.revoked : lease.ended;
+    const { context, claim } = this;
+    const giveUp = isAlone ? claim.revoked : claim.ended;
     return untilAnswered(context, giveUp, () => context.tasks.markAlone(this.#task, isAlone));
   }
 
@@ -205,9 +205,9 @@ export class TaskClaim {
 
   /** Releases the task of a stopped handler. Its claim counts towards `maxDeaths` if it may be at fault. */
   async #recordStop(): Promise<void> {
-    if (this.lease.loss === undefined) return this.#handBack();
+    if (this.claim.loss === undefined) return this.#handBack();
     // A handler that stops when its worker's time is up may have saved its state, and need any number of starts.
-    if (this.lease.loss === 'time' && !this.#abandoned.isSet) {
+    if (this.claim.loss === 'time' && !this.#abandoned.isSet) {
       const message =
         `${this.#title()} was stopped after ${formatDuration(this.#durationMs)}, because its invocation was ending. It ` +
         "starts again, and may never end. Raise the function's timeout, or split the task. If the handler continues " +
@@ -217,19 +217,19 @@ export class TaskClaim {
     }
     const { key, due, attempt } = this.#task;
     const { clock, timings } = this.context.cluster;
-    const alone = this.#wasAlone || this.lease.loss !== 'unknown block' ? attempt : undefined;
+    const alone = this.#wasAlone || this.claim.loss !== 'unknown block' ? attempt : undefined;
     const delayMs = alone === undefined ? backoffMs(this.#task, timings.leaseMs) : 0;
     const next = delayMs === 0 ? due! : Due.of(due!.priority, clock.now().wall + delayMs, key, delayKindOf(delayMs));
     const found = await this.#release({ due: next, losses: withLoss(this.#task), alone });
     // If the loss is not stored, only a higher token keeps the next worker from taking this for an orderly end.
-    if (found === undefined) await this.lease.fenceOff();
+    if (found === undefined) await this.claim.fenceOff();
     this.#reportEnd(found);
   }
 
   /** The new position differs from the old one, so that a duplicate of the claim cannot land. */
   #release(next: Release): Promise<TaskRecord | undefined> {
     const { key, attempt, due } = this.#task;
-    const { group } = this.lease.place;
+    const { group } = this.claim.place;
     // Release 0.2 records no group, and an operator needs it to free one that waits for this task.
     const place = group !== undefined && { group, ordered: true };
     const write = { ...next, ...place, due: next.due.distinctFrom(due), token: this.#token };
@@ -238,29 +238,29 @@ export class TaskClaim {
   }
 
   async #callHandler(fence: TaskFence): Promise<unknown> {
-    const { context, lease } = this;
+    const { context, claim } = this;
     const { handler, timeoutMs = Number.POSITIVE_INFINITY, abandoned } = this.options;
     const { clock } = context.cluster;
     const { key, payload, tries, traceparent, tracestate, worker } = this.#task;
-    const { over, session } = lease;
+    const { over } = claim;
     const returned = this.#returned;
     const parent: Parent = {
       worker,
-      revoked: session.lease.revoked,
+      revoked: claim.revoked,
       over,
       returned,
       awaitsTask: this.options.turnOver,
       noteWait: context.awaited.recorderOf(this.#task),
-      startTiming: () => lease.startTiming(),
+      startTiming: () => claim.startTiming(),
       isInterrupted: false,
     };
     const startedAt = clock.now().mono;
     let timeout: Error | undefined;
     const timeOut = () => {
-      lease.checkClock(); // another task may have blocked the event loop meanwhile
+      claim.checkClock(); // another task may have blocked the event loop meanwhile
       if (!over.isSet) {
         timeout = new Error(`The handler took longer than ${timeoutMs} ms.`);
-        lease.judgeAt(session.lease.over); // it can still block its worker before the failed try is stored
+        claim.judgeAt(claim.leaseEnded); // it can still block its worker before the failed try is stored
       }
       this.#abandoned.set();
     };
@@ -268,7 +268,7 @@ export class TaskClaim {
     returned.onceSet(abandoned.onceSet(() => this.#abandoned.set()));
     if (Number.isFinite(timeoutMs)) returned.onceSet(clock.after(timeoutMs, timeOut));
     const checkClock = () => {
-      lease.checkClock();
+      claim.checkClock();
       if (!returned.isSet && clock.now().mono - startedAt >= timeoutMs) timeOut();
     };
     const mustStop = this.#mustStop;
@@ -293,7 +293,7 @@ export class TaskClaim {
         signal = () => value;
       },
       remainingMs() {
-        const ms = mustStop.isSet ? 0 : lease.remainingMs();
+        const ms = mustStop.isSet ? 0 : claim.remainingMs();
         isWatching ||= ms === 0;
         return ms;
       },
@@ -302,12 +302,12 @@ export class TaskClaim {
     /** An error after the abort is not the task's fault. A postponement holds, unless it may stem from a blocked event loop. */
     const countsAsStop = (error: unknown) =>
       nextTryOf(error) === 'release' && postponedMs(error) !== undefined
-        ? mayHaveStopped() && lease.loss !== undefined && lease.loss !== 'time'
+        ? mayHaveStopped() && claim.loss !== undefined && claim.loss !== 'time'
         : parent.isInterrupted || over.isSet;
     let call = async () => {
       const value = await new Promise((resolve, reject) => {
         this.#abandoned.onceSet(() => resolve(undefined));
-        const stopTiming = lease.startTiming();
+        const stopTiming = claim.startTiming();
         try {
           Promise.resolve(parents.run(parent, handler, task)).then(resolve, reject);
         } finally {
@@ -322,7 +322,7 @@ export class TaskClaim {
     };
     for (const hooks of instrumentations()) {
       const inner = call;
-      call = () => hooks.around?.(context.waker.pool, task, inner) ?? inner();
+      call = () => hooks.around?.(context.fullName, task, inner) ?? inner();
     }
     context.events.emit('started', this.#event(this.#task));
     try {
@@ -383,8 +383,8 @@ export class TaskClaim {
     const { state, result, error = '' } = found;
     if (state === 'done') this.#reportDone(found, result === undefined ? undefined : JSON.parse(result), undefined);
     if (state === 'done' || thrown === undefined) return;
-    const { events, cluster, waker } = this.context;
-    for (const hooks of instrumentations()) hooks.ended?.(waker.pool, state);
+    const { events, cluster, fullName } = this.context;
+    for (const hooks of instrumentations()) hooks.ended?.(fullName, state);
     if (events.emit('failed', { ...this.#event(found), ...thrown, state, durationMs: this.#durationMs })) return;
     const message = `${this.#title()} is ${state}, and runs again only if you retry it: ${plainText(error)}`;
     const details = { ...this.#details(), state };
@@ -392,8 +392,8 @@ export class TaskClaim {
   }
 
   #reportDone(found: TaskRecord, value: unknown, dropped: Error | undefined): void {
-    const { events, cluster, waker } = this.context;
-    for (const hooks of instrumentations()) hooks.ended?.(waker.pool, 'done');
+    const { events, cluster, fullName } = this.context;
+    for (const hooks of instrumentations()) hooks.ended?.(fullName, 'done');
     const event = { ...this.#event(found), value, durationMs: this.#durationMs, ...(dropped && { error: dropped }) };
     if (!events.emit('completed', event) && isTenureError(dropped)) cluster.emitter.emit('error', dropped);
   }
@@ -414,7 +414,7 @@ export class TaskClaim {
   /** Lists a failed or dead task by the time of its end, and records its place for an explicit retry. */
   #listing(): Placement & { readonly due: Due } {
     const { key, due } = this.#task;
-    const { lane, group } = this.lease.place;
+    const { lane, group } = this.claim.place;
     return {
       due: Due.of(1, this.context.cluster.clock.now().wall, key),
       priority: due!.priority,
@@ -441,7 +441,7 @@ export class TaskClaim {
     const giveUp = new Latch();
     giveUp.onceSet(options.left.onceSet(() => giveUp.set()));
     giveUp.onceSet(options.closing.onceSet(() => giveUp.onceSet(clock.after(timings.leaseMs, () => giveUp.set()))));
-    const whileHeld = firstOf(giveUp, this.lease.session.lease.over);
+    const whileHeld = firstOf(giveUp, this.claim.leaseEnded);
     try {
       let reply = await untilAnswered(context, whileHeld, send, timings.renewMs, mayPass);
       // Others may now take the task over as soon as the table is back, so the pauses are short.
@@ -456,11 +456,11 @@ export class TaskClaim {
   }
 
   #fence(): TaskFence {
-    const { context, lease } = this;
+    const { context, claim } = this;
     const task = this.#task;
     const { tableName, pool, cluster } = context;
     const scope = { tableName, pool, cluster: cluster.name };
-    const of = { key: task.key, attempt: task.attempt!, lease };
+    const of = { key: task.key, attempt: task.attempt!, lease: claim };
     return new TaskFence({ scope, ...of, expiresAt: () => this.#expiresAt() });
   }
 

@@ -25,7 +25,8 @@ import { expiresAt } from '../store/policy.js';
 import { type HandlerOptions, TaskClaim } from './claim.js';
 import { RunningClaim } from './running-claim.js';
 import { isRunningElsewhere, type Taken, take } from './take.js';
-import { type QueuedTask, TaskQueue, titleOf, type WaitingTask } from './task-queue.js';
+import type { WaitingTask } from '../store/task-record.js';
+import { type QueuedTask, TaskQueue, titleOf } from './task-queue.js';
 
 /** For how many polls a task is skipped that runs elsewhere, waits for its turn or has caused an unexpected error. */
 const LONG_SKIP_POLLS = 60;
@@ -123,7 +124,7 @@ export class TaskRunner implements WorkerRole {
     const { clock } = context.cluster;
     stop.onceSet(() => this.#closing.set());
     context.waker.local.add(this);
-    for (const hooks of instrumentations()) hooks.working?.(context.waker.pool);
+    for (const hooks of instrumentations()) hooks.working?.(context.fullName);
     void reportCounts(context, stop);
     this.#listening = this.#listen();
     while (!stop.isSet) {
@@ -285,7 +286,7 @@ export class TaskRunner implements WorkerRole {
   }
 
   async #listen(): Promise<UdpSocket | undefined> {
-    const { waker, ends, cluster, pool } = this.context;
+    const { ends, cluster, pool, fullName } = this.context;
     const { wake } = this.options;
     if (wake === undefined) return undefined;
     let socket: UdpSocket | undefined;
@@ -294,7 +295,7 @@ export class TaskRunner implements WorkerRole {
       if (me === undefined || socket === undefined) return false;
       const awaited = parseRequest(bytes, me.name);
       ends.remember(awaited, from, socket);
-      const hint = parseHint(bytes, waker.pool);
+      const hint = parseHint(bytes, fullName);
       if (hint !== undefined) this.#onHint(hint, me);
       return awaited.length > 0 || hint !== undefined;
     };

@@ -6,9 +6,8 @@ import type { WorkerSession } from '../lanes/session.js';
 import type { PoolContext } from '../pool/context.js';
 import { untilAnswered } from '../pool/requests.js';
 import { currentClaimants } from '../store/plan.js';
-import type { TaskRecord } from '../store/task-record.js';
+import type { TaskRecord, WaitingTask } from '../store/task-record.js';
 import { timeHandlers } from './handler-timing.js';
-import type { WaitingTask } from './task-queue.js';
 
 /** How often a running task is read, in polls. */
 const CHECK_POLLS = 2;
@@ -24,6 +23,10 @@ export class RunningClaim {
   readonly over = new Latch();
   /** Set when the outcome has been recorded. */
   readonly ended = new Latch();
+  /** Set when its worker may start no more tasks. */
+  readonly revoked: ReadonlyLatch;
+  /** Set when its worker's lease has ended, so that others may take the task over. */
+  readonly leaseEnded: ReadonlyLatch;
   readonly #stalls: Stalls;
   #token: number;
   #loss: Loss | undefined;
@@ -38,10 +41,12 @@ export class RunningClaim {
     readonly task: TaskRecord,
     stalls: Stalls,
   ) {
+    this.revoked = session.lease.revoked;
+    this.leaseEnded = session.lease.over;
     this.#token = task.token;
     this.#stalls = stalls;
     this.judgeAt(this.over);
-    this.ended.onceSet(session.lease.over.onceSet(() => this.over.set()));
+    this.ended.onceSet(this.leaseEnded.onceSet(() => this.over.set()));
     this.followPlan();
     void this.#watch();
   }

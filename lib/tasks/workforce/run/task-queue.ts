@@ -14,9 +14,10 @@
  */
 import type { Clock } from '../../../base/clock.js';
 import type { Random } from '../../../base/random.js';
+import type { Assignment, Share } from '../lanes/claimants.js';
 import type { DoorbellState } from '../store/doorbell.js';
 import type { Due, Priority } from '../store/due.js';
-import { type IndexEntry, laneOf } from '../store/task-record.js';
+import { type IndexEntry, laneOf, type WaitingTask } from '../store/task-record.js';
 
 /** The longest interval between queries of a lane, in polls, for its own workers and for the others. */
 const MAX_POLLS = { own: 30, other: 300 };
@@ -35,11 +36,6 @@ const WAIT_STEP = Math.SQRT2;
 /** The entries that a query asks for: at least, and where a worker that is out of work helps others. */
 const PAGE = { min: 10, helping: 100 };
 
-/** A due task, or the first task of an ordered group. */
-export interface WaitingTask extends IndexEntry {
-  readonly lane: number;
-}
-
 export interface QueuedTask extends WaitingTask {
   /** Whether this worker is the preferred one. */
   readonly isOwn: boolean;
@@ -53,22 +49,6 @@ type Standing = Pick<QueuedTask, 'due' | 'isOwn' | 'since'>;
 /** Names the unit that is processed serially: a task, or a whole ordered group. */
 export const titleOf = ({ due, group }: IndexEntry): string =>
   group === undefined ? `Task "${due.key}"` : `Group "${group}"`;
-
-/** A worker's part of a lane: it is the `index`th of `count` workers that share it. */
-interface Share {
-  readonly index: number;
-  readonly count: number;
-}
-
-/** A worker's place in the plan. */
-export interface Assignment {
-  /** By lane; undefined for the lanes of other workers. */
-  readonly shares: readonly (Share | undefined)[];
-  /** The lanes whose tasks it may claim. */
-  readonly lanes: readonly number[];
-  /** The number of workers in the pool. */
-  readonly workers: number;
-}
 
 class LaneQueue {
   /** From the last query, in the order in which they are tried. */

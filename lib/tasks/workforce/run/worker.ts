@@ -107,7 +107,7 @@ function campaignForAssigner(context: PoolContext, member: Membership, assigner:
       drift: timings.drift,
       healthCheck,
       drainMs: 0,
-      // This must stay: the standbys of every release that sets it challenge an assigner that has a lower priority.
+      // This is permanent. The standbys of every release that sets it challenge an assigner that has a lower priority.
       priority: 1,
     },
     {

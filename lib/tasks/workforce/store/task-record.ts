@@ -1,4 +1,4 @@
-/** The stored form of a task, and of the writes that `dynamodb.ts` applies to it. */
+/** The stored form of a task, and of the writes that `task-store.ts` applies to it. */
 import { hash } from 'node:crypto';
 import type { TenureError } from '../../../base/errors.js';
 import { tryParseJson } from '../../../base/json-text.js';
@@ -127,11 +127,9 @@ export interface Ending extends Placement {
   readonly expiresAt: number;
 }
 
-/** The write of a claim that leaves its task open. */
+/** The write of a claim that leaves its task open. It takes the claim off the count, unless `losses` is given. */
 export interface Release
   extends Partial<Pick<TaskRecord, 'tries' | 'error' | 'failure' | 'group' | 'ordered' | 'losses' | 'alone'>> {
-  /** Default: the claim is taken off the count, unless `losses` is given. */
-  readonly claims?: number | undefined;
   readonly due: Due;
   readonly token?: number | undefined;
 }
@@ -155,6 +153,11 @@ export interface IndexEntry {
   readonly due: Due;
   /** The ordered group, if the entry is a group's first open task. */
   readonly group?: string | undefined;
+}
+
+/** A due task, or the first task of an ordered group. */
+export interface WaitingTask extends IndexEntry {
+  readonly lane: number;
 }
 
 /** The open tasks of a lane. */

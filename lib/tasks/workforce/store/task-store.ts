@@ -257,7 +257,7 @@ const dismiss = (seen: TaskRecord): Update => ({
 
 const release = (attempt: string, { due, ...fields }: Release): Update => ({
   when: claimed(attempt),
-  set: { ...fields, due: due.sortKey, claims: fields.claims ?? (fields.losses === undefined ? DECREMENT : undefined) },
+  set: { ...fields, due: due.sortKey, claims: fields.losses === undefined ? DECREMENT : undefined },
   remove: ['attempt', 'worker', 'progress', 'lostAt'],
 });
 

@@ -58,7 +58,10 @@ export class ParentWait {
     private readonly parent: Parent,
     left: ReadonlyLatch,
   ) {
-    left.onceSet(parent.revoked.onceSet(() => left.onceSet(parent.over.onceSet(() => this.stop.set()))));
+    const subscriptions = new DisposableStack();
+    const stopWithParent = () => subscriptions.defer(parent.over.onceSet(() => this.stop.set()));
+    subscriptions.defer(parent.revoked.onceSet(stopWithParent));
+    left.onceSet(() => subscriptions.dispose());
   }
 
   /** Called after each poll that found the awaited task open. */
@@ -66,7 +69,7 @@ export class ParentWait {
     this.parent.awaitsTask.set();
     this.#polls += 1;
     if (this.#polls >= NOTED_AFTER_POLLS && !this.parent.returned.isSet)
-      this.parent.noteWait({ pool: this.context.waker.pool, key });
+      this.parent.noteWait({ pool: this.context.fullName, key });
     if (!this.parent.revoked.isSet || this.parent.returned.isSet) return;
     const { clock, pollMs, timings, store } = this.context.cluster;
     const members = await store.list().catch(() => undefined);

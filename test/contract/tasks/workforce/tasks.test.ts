@@ -214,8 +214,8 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     expect(task).not.toHaveProperty('due');
     for (const late of [
       tasks.end('a', 'a-7', { ...done, result: '"other"' }),
-      tasks.release('a', 'a-7', { claims: 0, tries: 1, due: Due.of(2, NOW, 'a') }),
-      tasks.release('a', 'a-7', { claims: 0, due: submission('a').due }),
+      tasks.release('a', 'a-7', { tries: 1, due: Due.of(2, NOW, 'a') }),
+      tasks.release('a', 'a-7', { due: submission('a').due }),
       cancel('a'),
       claimOf('a', 9),
       tasks.submit('a', submission('a')),
@@ -295,7 +295,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
     const due = Due.of(2, NOW + 1_000, 'a');
-    const put = await tasks.release('a', 'a-5', { claims: 0, tries: 1, error: 'no paper', due });
+    const put = await tasks.release('a', 'a-5', { tries: 1, error: 'no paper', due });
     expect(put).toMatchObject({ applied: true, task: { state: 'open', claims: 0, tries: 1, token: 5, due } });
     expect((await claimOf('a', 5)).applied).toBe(false); // duplicated by the network
     expect(await claimOf('a', 5, 'second', due)).toMatchObject({ applied: true, task: { claims: 1, tries: 1 } });
@@ -306,7 +306,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
   test('releasing a task undoes its claim, except for the token', async () => {
     await tasks.submit('a', submission('a'));
     await claimOf('a', 5);
-    expect(await tasks.release('a', 'a-5', { claims: 0, due: submission('a').due })).toMatchObject({
+    expect(await tasks.release('a', 'a-5', { due: submission('a').due })).toMatchObject({
       applied: true,
       task: { claims: 0, token: 5 },
     });
@@ -357,7 +357,7 @@ function contract(given: () => { client: Sender; tableName: string }): void {
       await tasks.submit(key, submission(key));
       await claimOf(key, 5);
       const hourAhead = Due.of(2, NOW + 3_600_000, key, waits);
-      await tasks.release(key, `${key}-5`, { claims: 0, tries: 1, due: hourAhead });
+      await tasks.release(key, `${key}-5`, { tries: 1, due: hourAhead });
     }
     const keys = async (now: number) => (await dueIn(now, 9)).map(({ due }) => due.key).join(' ');
     await until('the index', async () => (await keys(NOW)) === 'failed failed-often');
