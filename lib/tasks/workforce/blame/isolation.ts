@@ -8,7 +8,7 @@ import type { ClusterContext } from '../../cluster/context.js';
 import type { TaskRecord } from '../store/task-record.js';
 import { isLastTry, isSuspect, runsApart } from './blame.js';
 import { Stalls } from './stalls.js';
-import { Turns } from './suspects.js';
+import { Suspects } from './suspects.js';
 
 interface Claim {
   readonly task: TaskRecord;
@@ -34,7 +34,7 @@ const instances = new WeakMap<ClusterContext, Isolation>();
 
 export class Isolation {
   readonly stalls: Stalls;
-  readonly turns: Turns;
+  readonly suspects: Suspects;
   /** The claims whose handlers are running or about to. */
   readonly #running = new Set<Claim>();
   #sole: Sole | undefined;
@@ -46,7 +46,7 @@ export class Isolation {
 
   private constructor(private readonly cluster: ClusterContext) {
     this.stalls = new Stalls(cluster);
-    this.turns = new Turns(cluster);
+    this.suspects = new Suspects(cluster);
   }
 
   /** Whether no other handler has run since this claim's started. Known only on a last try. */
@@ -81,7 +81,7 @@ export class Isolation {
       if (this.#sole === sole) this.#sole = undefined;
     });
     // It is not alone by chance if it keeps another suspect waiting.
-    if (isSuspect(claim.task)) claim.ended.onceSet(this.turns.contested.onceSet(() => sole.isJoined.set()));
+    if (isSuspect(claim.task)) claim.ended.onceSet(this.suspects.contested.onceSet(() => sole.isJoined.set()));
     await mark(true);
     const unmarked = () => sole.unmarked.set();
     sole.isJoined.onceSet(() => void mark(false).then(unmarked, unmarked));

@@ -1,12 +1,13 @@
 /**
- * Keeps the suspects of one process apart in their last two starts; see `blame.ts`.
+ * Decides which suspects one process may run side by side: in its last two starts, a suspect runs beside no other. A
+ * suspect is a task with two losses or more; see `blame.ts`.
  *
- * The turns are kept in memory, for all pools of a `Cluster`. A worker asks for one before the claim, so a waiting task
- * loses no start, and any other process may take it. Being kept apart must cost no start, so the last two starts store
- * no `alone` beforehand, and an earlier one withdraws it when it keeps a suspect waiting.
+ * The list is kept in memory, for all pools of a `Cluster`. A worker asks for admission before the claim, so a waiting
+ * task loses no start, and any other process may take it. Being kept apart must cost no start either. So the last two
+ * starts store no `alone` beforehand, and an earlier start withdraws its `alone` when it keeps a suspect waiting.
  *
- * A turn ends when its handler awaits a task through the library, because that task may be a suspect too. A wait in
- * another process, such as a command's, is not seen, and only the turn's limit ends it.
+ * A suspect's isolation ends when its handler awaits a task through the library, because that task may be a suspect
+ * too. A wait in another process, such as a command's, is not seen, and only the time limit ends that isolation.
  */
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import type { ClusterContext } from '../../cluster/context.js';
@@ -14,16 +15,16 @@ import type { TaskRecord } from '../store/task-record.js';
 import { isSuspect, runsApart } from './blame.js';
 
 /** For how long one start of a suspect can keep other suspects waiting. */
-const MAX_TURN_LEASES = 240;
+const MAX_ISOLATION_LEASES = 240;
 
-export class Turns {
-  /** The suspects that are being claimed or run, by the latches that end their turns. */
+export class Suspects {
+  /** The suspects that are being claimed or run, by the latches that end their isolation. */
   readonly #suspects = new Map<Latch, TaskRecord>();
   #contested = new Latch();
 
   constructor(private readonly cluster: Pick<ClusterContext, 'clock' | 'timings'>) {}
 
-  /** Set once the suspects that have turns now have kept another waiting. */
+  /** Set once the current suspects have kept another waiting. */
   get contested(): ReadonlyLatch {
     return this.#contested;
   }
@@ -34,19 +35,19 @@ export class Turns {
     return ![next, ...this.#suspects.values()].some(runsApart);
   }
 
-  /** Returns whether a task may be claimed now. A suspect then has a turn until `turnOver` is set or its time is up. */
-  admit(next: TaskRecord, turnOver: Latch): boolean {
+  /** Returns whether a task may be claimed now. A suspect is then isolated until `isolationOver` is set or its time is up. */
+  admit(next: TaskRecord, isolationOver: Latch): boolean {
     const { clock, timings } = this.cluster;
-    this.#suspects.delete(turnOver); // a refused claim that is tried again must not wait for itself
+    this.#suspects.delete(isolationOver); // a refused claim that is tried again must not wait for itself
     if (!isSuspect(next)) return true;
     if (!this.hasRoomFor(next)) {
       this.#contested.set();
       return false;
     }
     if (this.#suspects.size === 0) this.#contested = new Latch();
-    this.#suspects.set(turnOver, next);
-    turnOver.onceSet(() => this.#suspects.delete(turnOver));
-    turnOver.onceSet(clock.after(MAX_TURN_LEASES * timings.leaseMs, () => turnOver.set()));
+    this.#suspects.set(isolationOver, next);
+    isolationOver.onceSet(() => this.#suspects.delete(isolationOver));
+    isolationOver.onceSet(clock.after(MAX_ISOLATION_LEASES * timings.leaseMs, () => isolationOver.set()));
     return true;
   }
 }

@@ -9,7 +9,7 @@ import { taskAhead } from './operations.js';
 import { unlessDenied } from './overview.js';
 import { type PoolWorkers, readWorkers, watchWorkers } from './worker-liveness.js';
 
-const TURNS = 'It may also wait for other tasks that were lost repeatedly, because their last two starts run apart.';
+const ISOLATION = 'It may also wait for other tasks that were lost repeatedly, because their last two starts run apart.';
 const RESTART = 'The task starts again once a live worker takes it over.';
 
 /** @param mayWait whether to wait for a worker's next heartbeat if its last seems old */
@@ -33,7 +33,7 @@ export async function explain(context: PoolContext, key: string, { mayWait = fal
   const now = await read();
   if (now?.state !== 'open' || now.attempt !== task.attempt) return explain(context, key);
   if (worker !== undefined) return describeRun(context, task, workers);
-  return `${title} is due, and ${awaitedWorker(workers)}${turnsOf(task)}`;
+  return `${title} is due, and ${awaitedWorker(workers)}${isolationOf(task)}`;
 }
 
 function delayOf({ cluster }: PoolContext, task: TaskRecord): string[] {
@@ -45,7 +45,7 @@ function delayOf({ cluster }: PoolContext, task: TaskRecord): string[] {
   return [`Task ${show(key)} waits until ${new Date(due!.at).toISOString()}${why}. To run it now, reschedule it.`];
 }
 
-const turnsOf = (task: TaskRecord): string => (isSuspect({ ...task, claims: task.claims + 1 }) ? ` ${TURNS}` : '');
+const isolationOf = (task: TaskRecord): string => (isSuspect({ ...task, claims: task.claims + 1 }) ? ` ${ISOLATION}` : '');
 
 const lostStarts = (count: number): string => (count === 1 ? 'a lost start' : `${count} lost starts`);
 
@@ -63,10 +63,10 @@ function lastStartOf(task: TaskRecord, { savedMs = 0, isCrashing }: Partial<Pool
 /** The next step for a task whose worker is gone. */
 function restartOf(task: TaskRecord, takeover: Partial<PoolWorkers['takeover']>): string {
   const saved = lastStartOf(task, takeover);
-  if (!isLastTry(task)) return RESTART + saved + turnsOf(task);
+  if (!isLastTry(task)) return RESTART + saved + isolationOf(task);
   return (
     `After ${lostStarts(task.claims)}, with \`maxDeaths\` ${task.maxDeaths}, a live worker waits up to four leases ` +
-    `before it starts the task again or gives it up as dead.${saved}${turnsOf(task)}`
+    `before it starts the task again or gives it up as dead.${saved}${isolationOf(task)}`
   );
 }
 

@@ -37,7 +37,7 @@ export async function reschedule(context: PoolContext, key: string, options: Res
       task = await withRetries(context, () => tasks.read(key));
       if (task?.state !== 'open' || task.by !== by) continue; // the group has passed it meanwhile
       const first = `that of the first task of ordered group ${show(task.group)}, which is ${show(ahead)}`;
-      throw badOption('`key`', `${first} (the others keep their turn)`, key);
+      throw badOption('`key`', `${first} (the others keep their order)`, key);
     }
     const from = task.due!;
     const { at, delay } = delayMs === undefined ? from : wanted;

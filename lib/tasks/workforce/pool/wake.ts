@@ -85,7 +85,7 @@ export class TaskWaker {
 
 /**
  * The address that a hint goes to next: first the lane's owner, and then the other workers in turn, but never `sender`.
- * The key decides where that turn begins, which spreads a full worker's tasks. A random choice could go back and forth
+ * The key decides where that round begins, which spreads a full worker's tasks. A random choice could go back and forth
  * between two full workers, and miss a free one.
  */
 export function recipientOf(

@@ -87,8 +87,8 @@ export interface HandlerOptions {
   readonly closing: ReadonlyLatch;
   /** Set when its member has left. */
   readonly left: ReadonlyLatch;
-  /** Ends the task's turn, if it has one; see `turns.ts`. */
-  readonly turnOver: Latch;
+  /** Lets other suspects start, if this task has kept them waiting; see `suspects.ts`. */
+  readonly isolationOver: Latch;
 }
 
 /** An outcome is kept through these failures, because they can be mended while the worker lives. */
@@ -249,7 +249,7 @@ export class TaskClaim {
       revoked: claim.revoked,
       over,
       returned,
-      awaitsTask: this.options.turnOver,
+      awaitsTask: this.options.isolationOver,
       noteWait: context.awaited.recorderOf(this.#task),
       startTiming: () => claim.startTiming(),
       isInterrupted: false,

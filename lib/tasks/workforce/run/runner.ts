@@ -28,7 +28,7 @@ import { isRunningElsewhere, type Taken, take } from './take.js';
 import type { WaitingTask } from '../store/task-record.js';
 import { type QueuedTask, TaskQueue, titleOf } from './task-queue.js';
 
-/** For how many polls a task is skipped that runs elsewhere, waits for its turn or has caused an unexpected error. */
+/** For how many polls a task is skipped that runs elsewhere, waits for another suspect or has caused an unexpected error. */
 const LONG_SKIP_POLLS = 60;
 /** For how many polls a slot stays empty after a permanent failure, which every other task would meet too. */
 const POLLS_AFTER_FAILURE = 10;
@@ -220,8 +220,8 @@ export class TaskRunner implements WorkerRole {
     const until = clock.now().mono + skipPolls * pollMs;
     const holder = taken?.is === 'elsewhere' ? taken.worker : undefined;
     const isHolderGone = () => holder !== undefined && !this.#current!.me.plan?.claimants?.workers.has(holder);
-    const isTurnFree = () => taken?.is === 'yields' && Isolation.of(cluster).turns.hasRoomFor(taken.next);
-    queue.finish(task, () => clock.now().mono >= until || isHolderGone() || isTurnFree());
+    const hasRoom = () => taken?.is === 'yields' && Isolation.of(cluster).suspects.hasRoomFor(taken.next);
+    queue.finish(task, () => clock.now().mono >= until || isHolderGone() || hasRoom());
     // A group continues without the lagging index, but behind the tasks that are waiting.
     if (next?.isReached(clock.now().wall)) queue.offer({ lane: task.lane, group: task.group, due: next });
     this.#freeSlots += 1;
@@ -249,10 +249,10 @@ export class TaskRunner implements WorkerRole {
     const { key } = waiting.due;
     if (this.#keys.has(key)) return { is: 'later' }; // a false hint has named it in another lane
     this.#keys.add(key);
-    const { stalls, turns } = Isolation.of(context.cluster);
-    const turnOver = new Latch();
+    const { stalls, suspects } = Isolation.of(context.cluster);
+    const isolationOver = new Latch();
     try {
-      const taken = await take(context, me, waiting, (next) => turns.admit(next, turnOver));
+      const taken = await take(context, me, waiting, (next) => suspects.admit(next, isolationOver));
       if (taken.is !== 'claimed') return taken;
       const running = new RunningClaim(context, me, waiting, taken.task, stalls);
       const claim = new TaskClaim(context, running, {
@@ -260,7 +260,7 @@ export class TaskRunner implements WorkerRole {
         abandoned,
         closing: this.#closing,
         left: this.#left,
-        turnOver,
+        isolationOver,
       });
       this.#claims.add(running);
       await claim.run().finally(() => {
@@ -269,7 +269,7 @@ export class TaskRunner implements WorkerRole {
       });
       return claim.isReleased ? { is: 'released' } : taken;
     } finally {
-      turnOver.set();
+      isolationOver.set();
       this.#keys.delete(key);
     }
   }

@@ -24,7 +24,7 @@ const MAX_POLLS = { own: 30, other: 300 };
 /** Each lane with waiting tasks is queried by about this many other workers in a poll, however large the pool. */
 const HELPERS = 4;
 const MIN_OTHER_LANES_PER_POLL = 8;
-/** Besides those whose turn it is, a worker queries this many of the lanes that have fallen furthest behind its own. */
+/** Besides those that it queries round robin, a worker queries this many of the lanes that have fallen furthest behind its own. */
 const LAGGING_LANES_PER_POLL = 8;
 /** Another worker's task counts as this many polls newer, unless it has waited long. */
 const OVERTAKE_POLLS = 5;
@@ -165,12 +165,12 @@ export class TaskQueue {
     this.#ownAtPoll.clear();
     const lagging = new Set(this.#laggingLanes());
     const due = lanes.filter((number) => lagging.has(number) || this.#isDue(number, now));
-    // Other workers' lanes are queried in turn, and one that has changed moves ahead by some polls.
-    const turnOf = ({ queriedAt, isChanged }: LaneQueue) => queriedAt - (isChanged ? OVERTAKE_POLLS * pollMs : 0);
+    // Other workers' lanes are queried round robin, and one that has changed moves ahead by some polls.
+    const orderOf = ({ queriedAt, isChanged }: LaneQueue) => queriedAt - (isChanged ? OVERTAKE_POLLS * pollMs : 0);
     const others = due
       .filter((number) => shares[number] === undefined)
-      .map((number) => ({ number, turn: turnOf(this.#lanes[number]!), tie: random.unit() }))
-      .sort((a, b) => a.turn - b.turn || a.tie - b.tie)
+      .map((number) => ({ number, order: orderOf(this.#lanes[number]!), tie: random.unit() }))
+      .sort((a, b) => a.order - b.order || a.tie - b.tie)
       .slice(0, Math.max(MIN_OTHER_LANES_PER_POLL, Math.ceil((HELPERS * this.#lanes.length) / workers)));
     const polled = new Set([
       ...due.filter((number) => shares[number] !== undefined),

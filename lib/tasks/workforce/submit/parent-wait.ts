@@ -20,7 +20,7 @@ export interface Parent {
   /** Set when it must stop. */
   readonly over: ReadonlyLatch;
   readonly returned: ReadonlyLatch;
-  /** Set when it waits for an open task. That ends its turn, for which the awaited task may be waiting. */
+  /** Set when it waits for an open task. That ends its isolation, because the awaited task may be a suspect that waits for it. */
   readonly awaitsTask: Latch;
   /** Records for operators which task it awaits. */
   readonly noteWait: (awaited: Awaited) => void;

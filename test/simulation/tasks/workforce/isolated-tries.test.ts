@@ -43,7 +43,7 @@ test.each([
   expect(started).toEqual(starts ? ['x', 'y'] : ['x']);
 });
 
-test('a waiting suspect uses no slot, is explained, and starts when the turn is over', async () => {
+test('a waiting suspect uses no slot, is explained, and starts when the other\'s isolation is over', async () => {
   const { sim, pool, started, add } = await scene();
   await add('x', MANY);
   await add('y', MANY);
@@ -66,7 +66,7 @@ test('a suspect counts as running alone only until it keeps another waiting', as
   }
 });
 
-test('a task that has no start left is given up without a turn', async () => {
+test('a task that has no start left is given up without waiting for other suspects', async () => {
   const { sim, add } = await scene();
   await add('x', MANY);
   await add('y', MANY + 2);
@@ -93,7 +93,7 @@ test("a wait that outlasts a Lambda worker's time costs no start", async () => {
   await sim.until('the next worker starts it', () => started.includes('y'), 2 * LEASE_MS);
 });
 
-test('a parent whose child has already ended keeps its turn', async () => {
+test('a parent whose child has already ended stays isolated', async () => {
   const { sim, pool, started, add } = await scene();
   await add('child', 0, LEASE_MS);
   await sim.answer(pool.cancel('child'));

@@ -61,7 +61,7 @@ const ROWS: [string, Situations.Situation, Partial<Score>][] = [
     beside(5, { long: 2, ms: 30 * MINUTE, pool: 'b', isBusy: true }),
     { ...TEN_STARTS, minutes: 80, waitS: 60 },
   ],
-  // A turn ends after 240 leases, which is two hours. A longer task can then run beside the culprit, and be dead.
+  // Isolation ends after 240 leases, which is two hours. A longer task can then run beside the culprit, and be dead.
   [
     '2 tasks of 3 hours beside a slow crash',
     beside(150, { long: 2, ms: 3 * HOUR }),
@@ -122,10 +122,10 @@ function expectWithin(score: Score, limits: Partial<Score>): void {
   expect(exceeded, `SIMULATION_SEED=${SEED} scores ${JSON.stringify(score)}`).toEqual([]);
 }
 
-// With some seeds, the culprit happens to run alone, and is dead before any turns.
+// With some seeds, the culprit happens to run alone, and is dead before any task is isolated.
 test.each([1, 2, 3])('neighbours that never end outlive a task that keeps crashing (seed %d)', async (seed) => {
   const neighbours = 3;
-  // Only the limit of 240 leases ends their turns, and each of the culprit's last two starts may wait for all of them.
+  // Only the limit of 240 leases ends their isolation, and each of the culprit's last two starts may wait for all of them.
   const roundMs = neighbours * 2 * HOUR;
   const sim = new SupervisedPools(seed);
   await sim.submitMany(neighbours, { ms: 100 * HOUR });
@@ -136,14 +136,14 @@ test.each([1, 2, 3])('neighbours that never end outlive a task that keeps crashi
   expect(await sim.score(0)).toMatchObject({ dead: 0, open: neighbours });
 });
 
-test('a turn ends after 240 leases', async () => {
+test('isolation ends after 240 leases', async () => {
   const sim = new SupervisedPools(1);
   await sim.submitMany(2, { ms: 100 * HOUR }, { maxDeaths: 2 });
   for (let n = 0; n < 2; n += 1) {
     await sim.until('both run', () => sim.running.length === 2);
     sim.crash();
   }
-  await sim.until('one has its turn', () => sim.running.length > 0);
+  await sim.until('one is isolated', () => sim.running.length > 0);
   await sim.pass(2 * HOUR - MINUTE);
   expect(sim.running).toHaveLength(1);
   await sim.pass(2 * MINUTE);

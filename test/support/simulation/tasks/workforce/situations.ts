@@ -136,7 +136,7 @@ async function outage(sim: SupervisedPools, ms: number): Promise<void> {
   sim.fails = NO_FAULT;
 }
 
-/** Tasks that take turns never all run, so the wait is limited. */
+/** Tasks that are isolated from each other never all run, so the wait is limited. */
 function letStart(sim: SupervisedPools, count: number): Promise<void> {
   const end = sim.world.now + 3 * MINUTE;
   return sim.until('they have had time to start', () => sim.running.length === count || sim.world.now >= end);
