@@ -1,6 +1,7 @@
 /** The hooks through which metrics observe the locks of a process. */
+
+import { HookRegistry } from '../base/hooks.js';
 import { onceSet } from '../base/latch.js';
-import { processWide } from '../base/process-wide.js';
 import type { RecipeContext } from './context.js';
 import { type Grant, lossOf } from './grant.js';
 
@@ -25,22 +26,21 @@ export interface LockInstrumentation {
   onceEnded(name: string, outcome: OnceOutcome, ms: number): void;
 }
 
-/** The hooks, each under a key of its owner's choice. `metrics.ts` fills this map. */
-const lockInstrumentations = (): Map<object, LockInstrumentation> =>
-  processWide('lockInstrumentations', () => new Map());
+/** `metrics.ts` adds the hooks. */
+const lockHooks = new HookRegistry<LockInstrumentation>('lockInstrumentations');
 
 /** Starts to measure a call of a lock. Returns undefined if nothing records it. */
 export function measureCall(context: RecipeContext, kind: LockKind | undefined): MeasuredCall | undefined {
-  if (lockInstrumentations().size === 0 || kind === undefined) return undefined;
+  if (lockHooks.isEmpty || kind === undefined) return undefined;
   return new MeasuredCall(context.clock, { name: context.name, kind });
 }
 
 /** Starts to measure a call of a `Once`. Returns the function that ends it, or undefined if nothing records it. */
 export function measureOnce({ clock, name }: RecipeContext): ((outcome: OnceOutcome) => void) | undefined {
-  if (lockInstrumentations().size === 0) return undefined;
+  if (lockHooks.isEmpty) return undefined;
   const startedAt = clock.now().mono;
-  notify((hooks) => hooks.onceCalled(name));
-  return (outcome) => notify((hooks) => hooks.onceEnded(name, outcome, clock.now().mono - startedAt));
+  lockHooks.notify((hooks) => hooks.onceCalled(name));
+  return (outcome) => lockHooks.notify((hooks) => hooks.onceEnded(name, outcome, clock.now().mono - startedAt));
 }
 
 /** One caller's wait, and the hold that may follow. Only the first end of the wait counts. */
@@ -53,7 +53,7 @@ class MeasuredCall {
     private readonly lock: MeasuredLock,
   ) {
     this.#startedAt = clock.now().mono;
-    notify((hooks) => hooks.waiting(lock));
+    lockHooks.notify((hooks) => hooks.waiting(lock));
   }
 
   /** The hold lasts until the grant's signal aborts, because a lost lease may never be released. */
@@ -62,7 +62,7 @@ class MeasuredCall {
     this.#endWait('acquired');
     onceSet(grant.signal, () => {
       const ms = this.clock.now().mono - acquiredAt;
-      notify((hooks) => hooks.held(this.lock, lossOf(grant) === undefined ? 'released' : 'lost', ms));
+      lockHooks.notify((hooks) => hooks.held(this.lock, lossOf(grant) === undefined ? 'released' : 'lost', ms));
     });
   }
 
@@ -80,16 +80,6 @@ class MeasuredCall {
     if (!this.#isWaiting) return;
     this.#isWaiting = false;
     const ms = this.clock.now().mono - this.#startedAt;
-    notify((hooks) => hooks.waited(this.lock, outcome, ms));
-  }
-}
-
-function notify(call: (hooks: LockInstrumentation) => void): void {
-  for (const hooks of lockInstrumentations().values()) {
-    try {
-      call(hooks);
-    } catch {
-      // A meter that throws must not fail an acquisition, or leave a lock held by nobody.
-    }
+    lockHooks.notify((hooks) => hooks.waited(this.lock, outcome, ms));
   }
 }

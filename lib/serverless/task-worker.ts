@@ -5,7 +5,7 @@ import type { TenureError } from '../base/errors.js';
 import { badOption, checkHandler, checkKeys } from '../base/option-checks.js';
 import { variablesOf } from '../election/environment.js';
 import type { Cluster } from '../tasks/cluster/cluster.js';
-import type { Handler } from '../tasks/workforce/run/claim.js';
+import type { Handler } from '../tasks/workforce/run/handler.js';
 import type { Workforce } from '../tasks/workforce/workforce.js';
 import { logCrashes } from './crashes.js';
 import { createClientsNow, type LambdaContext } from './lambda.js';

@@ -2,7 +2,7 @@
 import { TenureError } from '../../base/errors.js';
 import { anySet, firstOf, Latch, type ReadonlyLatch } from '../../base/latch.js';
 import type { Context } from '../context.js';
-import { announceCampaign } from './campaign-listeners.js';
+import { campaignListeners } from './campaign-listeners.js';
 import type { Candidate } from './candidate.js';
 
 export class Admission {
@@ -23,7 +23,7 @@ export class Admission {
     const { election, id, guardian } = this.context;
     if (this.closed.isSet) throw closedError(election, id);
     if (this.#ended !== undefined || this.candidate.leads) throw busyError(election, id);
-    announceCampaign(this.context);
+    campaignListeners.notify((listener) => listener(this.context));
     guardian?.start();
     const stop = firstOf(signal, this.closed);
     const ended = new Latch();

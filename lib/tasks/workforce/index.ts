@@ -12,7 +12,7 @@ export type { LaneView, ListedState, Paused, TaskCounts, TaskList, TaskView } fr
 export type { EarlierOutcome, Retried, RetryOptions } from './operator/redrive.js';
 export type { TaskErrorEvent, TaskEvent, TaskEvents } from './pool/events.js';
 export { NonRetryableError, PostponeError, RetryAfterError } from './pool/handler-errors.js';
-export type { Handler, Task } from './run/claim.js';
+export type { Handler, Task } from './run/handler.js';
 export type { Worker } from './run/worker.js';
 export type { Priority } from './store/due.js';
 export type { TaskFailure } from './store/failure.js';

@@ -178,7 +178,7 @@ export const WORKFORCE_MUTANTS: readonly Mutant[] = [
     number: 187,
     name: 'a task that crashes its workers is retried forever',
     breaks: 'L7',
-    patches: [claim('if (verdict !== undefined) {', 'if (verdict !== undefined && task.claims > 1e9) {')],
+    patches: [claim('if (verdict !== undefined)', 'if (verdict !== undefined && this.#task.claims > 1e9)')],
     by: KILLER,
   },
   {

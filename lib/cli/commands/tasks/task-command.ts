@@ -12,7 +12,7 @@ import { decodeText } from '../../../base/text-input.js';
 import { guardianProcess } from '../../../election/guardian/guardian-process.js';
 import { givenEnvironment } from '../../../local/process/environment.js';
 import { PostponeError, ReleaseTask } from '../../../tasks/workforce/pool/handler-errors.js';
-import { Finished, type Task, unstorable } from '../../../tasks/workforce/run/claim.js';
+import { Finished, type Task, unstorable } from '../../../tasks/workforce/run/handler.js';
 import { MAX_JSON_BYTES } from '../../../tasks/workforce/store/task-store.js';
 import {
   type Deadline,

@@ -9,7 +9,8 @@ import { taskAhead } from './operations.js';
 import { unlessDenied } from './overview.js';
 import { type PoolWorkers, readWorkers, watchWorkers } from './worker-liveness.js';
 
-const ISOLATION = 'It may also wait for other tasks that were lost repeatedly, because their last two starts run apart.';
+const ISOLATION =
+  'It may also wait for other tasks that were lost repeatedly, because their last two starts run apart.';
 const RESTART = 'The task starts again once a live worker takes it over.';
 
 /** @param mayWait whether to wait for a worker's next heartbeat if its last seems old */
@@ -45,7 +46,8 @@ function delayOf({ cluster }: PoolContext, task: TaskRecord): string[] {
   return [`Task ${show(key)} waits until ${new Date(due!.at).toISOString()}${why}. To run it now, reschedule it.`];
 }
 
-const isolationOf = (task: TaskRecord): string => (isSuspect({ ...task, claims: task.claims + 1 }) ? ` ${ISOLATION}` : '');
+const isolationOf = (task: TaskRecord): string =>
+  isSuspect({ ...task, claims: task.claims + 1 }) ? ` ${ISOLATION}` : '';
 
 const lostStarts = (count: number): string => (count === 1 ? 'a lost start' : `${count} lost starts`);
 

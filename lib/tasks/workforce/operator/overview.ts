@@ -7,7 +7,7 @@ import type { ReadonlyLatch } from '../../../base/latch.js';
 import { badOption } from '../../../base/option-checks.js';
 import { isLive } from '../../cluster/member.js';
 import type { PoolContext } from '../pool/context.js';
-import { instrumentations } from '../pool/instrumentation.js';
+import { taskHooks } from '../pool/instrumentation.js';
 import { readEach, withRetries } from '../pool/requests.js';
 import { batchesOf } from '../store/batches.js';
 import { Due, type Priority } from '../store/due.js';
@@ -206,9 +206,9 @@ export function unlessDenied(error: unknown): undefined {
 
 /** Counts the tasks for the metrics, as long as any are recorded. */
 export async function reportCounts(context: PoolContext, stop: ReadonlyLatch): Promise<void> {
-  while (!stop.isSet && instrumentations().some(({ counted }) => counted !== undefined)) {
+  while (!stop.isSet && taskHooks.all.some(({ counted }) => counted !== undefined)) {
     const counts = await countTasks(context, 1000).catch(() => undefined); // polling reports a persistent failure
-    if (counts !== undefined) for (const hooks of instrumentations()) hooks.counted?.(context.fullName, counts);
+    if (counts !== undefined) taskHooks.notify((hooks) => hooks.counted?.(context.fullName, counts));
     await sleep(context.cluster.clock, COUNT_EVERY_MS, stop);
   }
 }

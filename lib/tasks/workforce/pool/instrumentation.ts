@@ -1,5 +1,5 @@
 /** The hooks through which metrics and tracing observe the pools of a process. */
-import { processWide } from '../../../base/process-wide.js';
+import { HookRegistry } from '../../../base/hooks.js';
 import type { TraceContext } from '../store/trace-context.js';
 
 /** The numbers of a pool's open, failed and dead tasks. */
@@ -11,7 +11,7 @@ export interface TaskInstrumentation {
   traceContext?(): TraceContext | undefined;
   /** A worker has started. */
   working?(pool: string): void;
-  /** Wraps one call of a handler. */
+  /** Wraps one call of a handler. `run` rejects unless the try has succeeded: with its error, or with a `ReleaseTask`. */
   around?(pool: string, task: TraceContext & { readonly key: string }, run: () => Promise<unknown>): Promise<unknown>;
   /** A worker has recorded the end of a task. */
   ended?(pool: string, state: 'done' | 'failed' | 'dead'): void;
@@ -19,12 +19,28 @@ export interface TaskInstrumentation {
   counted?(pool: string, counts: Counts): void;
 }
 
-const registered = () => processWide('taskInstrumentations', () => new Map<object, TaskInstrumentation>());
+export const taskHooks = new HookRegistry<TaskInstrumentation>('taskInstrumentations');
 
-export const instrumentations = (): TaskInstrumentation[] => [...registered().values()];
-
-/** Adds hooks, unless `owner` has some already. Returns a function that removes them. */
-export function instrument(owner: object, create: () => TaskInstrumentation): () => void {
-  if (!registered().has(owner)) registered().set(owner, create());
-  return () => void registered().delete(owner);
+/**
+ * Runs a handler inside the hooks `around`. The handler runs exactly once, and no hook can change its result.
+ * @param throwUnlessDone tells the hooks how the try has ended
+ */
+export async function aroundHandler<Result>(
+  pool: string,
+  task: TraceContext & { readonly key: string },
+  run: () => Promise<Result>,
+  throwUnlessDone: (result: Result) => void,
+): Promise<Result> {
+  let running: Promise<Result> | undefined;
+  const runOnce = (): Promise<Result> => {
+    running ??= run();
+    return running;
+  };
+  let call = (): Promise<unknown> => runOnce().then(throwUnlessDone);
+  for (const hooks of taskHooks.all) {
+    const inner = call;
+    call = async () => hooks.around?.(pool, task, inner) ?? inner();
+  }
+  if (!taskHooks.isEmpty) await call().catch(() => {});
+  return runOnce();
 }

@@ -1,13 +1,13 @@
 /** The metrics of tasks. They are documented in docs/reference/monitoring.md#metrics-of-elections-jobs-and-tasks. */
 import type { Meter } from '../../../base/meter.js';
 import { nextTryOf } from './handler-errors.js';
-import { instrument, type TaskInstrumentation } from './instrumentation.js';
+import { type TaskInstrumentation, taskHooks } from './instrumentation.js';
 
 /**
  * Records the metrics of every worker that starts in this process from now on.
  * @returns a function that stops recording
  */
-export const measureTasks = (meter: Meter): (() => void) => instrument(meter, () => recorderOf(meter));
+export const measureTasks = (meter: Meter): (() => void) => taskHooks.add(meter, () => recorderOf(meter));
 
 function recorderOf(meter: Meter): TaskInstrumentation {
   const running = meter.createUpDownCounter('tenure.task.running', {

@@ -16,16 +16,16 @@ import type { WorkerRole, WorkerSession } from '../lanes/session.js';
 import { reportCounts } from '../operator/overview.js';
 import type { PoolContext } from '../pool/context.js';
 import { parseRequest } from '../pool/end-datagrams.js';
-import { instrumentations } from '../pool/instrumentation.js';
+import { taskHooks } from '../pool/instrumentation.js';
 import { untilAnswered } from '../pool/requests.js';
 import { parseHint, type TaskHint } from '../pool/wake.js';
 import type { Due } from '../store/due.js';
 import { currentClaimants } from '../store/plan.js';
 import { expiresAt } from '../store/policy.js';
-import { type HandlerOptions, TaskClaim } from './claim.js';
+import type { WaitingTask } from '../store/task-record.js';
+import { type ClaimOptions, TaskClaim } from './claim.js';
 import { RunningClaim } from './running-claim.js';
 import { isRunningElsewhere, type Taken, take } from './take.js';
-import type { WaitingTask } from '../store/task-record.js';
 import { type QueuedTask, TaskQueue, titleOf } from './task-queue.js';
 
 /** For how many polls a task is skipped that runs elsewhere, waits for another suspect or has caused an unexpected error. */
@@ -35,7 +35,7 @@ const POLLS_AFTER_FAILURE = 10;
 /** Anyone can send datagrams, so a worker acts on at most this many in one poll. */
 const MAX_HINTS_PER_POLL = 200;
 
-export interface RunnerOptions extends Pick<HandlerOptions, 'handler' | 'timeoutMs'> {
+export interface RunnerOptions extends Pick<ClaimOptions, 'handler' | 'timeoutMs'> {
   readonly concurrency: number;
   readonly wake?: UdpOptions | undefined;
 }
@@ -43,12 +43,12 @@ export interface RunnerOptions extends Pick<HandlerOptions, 'handler' | 'timeout
 export class TaskRunner implements WorkerRole {
   readonly holder: LaneHolder;
   readonly tasks: { wakeAt: string | undefined } = { wakeAt: undefined };
-  /** See {@link HandlerOptions.abandoned}. */
+  /** See {@link ClaimOptions.abandoned}. */
   readonly abandoned = new Latch();
   readonly #claims = new Set<RunningClaim>();
   /** The tasks that are being claimed or run. */
   readonly #keys = new Set<string>();
-  /** See {@link HandlerOptions.closing}. */
+  /** See {@link ClaimOptions.closing}. */
   readonly #closing = new Latch();
   /** One listener on the member's signal serves all claims. */
   readonly #left: ReadonlyLatch & { release(): void };
@@ -124,7 +124,7 @@ export class TaskRunner implements WorkerRole {
     const { clock } = context.cluster;
     stop.onceSet(() => this.#closing.set());
     context.waker.local.add(this);
-    for (const hooks of instrumentations()) hooks.working?.(context.fullName);
+    taskHooks.notify((hooks) => hooks.working?.(context.fullName));
     void reportCounts(context, stop);
     this.#listening = this.#listen();
     while (!stop.isSet) {

@@ -8,15 +8,10 @@ import { untilAnswered } from '../pool/requests.js';
 import { currentClaimants } from '../store/plan.js';
 import type { TaskRecord, WaitingTask } from '../store/task-record.js';
 import { timeHandlers } from './handler-timing.js';
+import type { LossCause } from './outcome.js';
 
 /** How often a running task is read, in polls. */
 const CHECK_POLLS = 2;
-
-/**
- * The cause of a stop that a task may bring about at every start: an event loop that its handler was seen to block, one that
- * was blocked by unknown code, or its worker's time limit.
- */
-type Loss = 'own block' | 'unknown block' | 'time';
 
 export class RunningClaim {
   /** Set when the handler must stop: the claim is lost or is about to be, or the task is cancelled. */
@@ -29,7 +24,7 @@ export class RunningClaim {
   readonly leaseEnded: ReadonlyLatch;
   readonly #stalls: Stalls;
   #token: number;
-  #loss: Loss | undefined;
+  #loss: LossCause | undefined;
   /** When its handler started, in monotonic ms. */
   #startedAt = Number.POSITIVE_INFINITY;
   #checkNow = new Latch();
@@ -57,7 +52,7 @@ export class RunningClaim {
   }
 
   /** Why the claim was lost. Undefined if this task cannot be at fault, as in a shutdown, a cancellation or an outage. */
-  get loss(): Loss | undefined {
+  get loss(): LossCause | undefined {
     return this.#stalls.hasOutlastedLease(this) ? 'own block' : this.#loss;
   }
 

@@ -14,7 +14,7 @@
  */
 import type { Clock } from '../../../base/clock.js';
 import type { Random } from '../../../base/random.js';
-import type { Assignment, Share } from '../lanes/claimants.js';
+import type { Assignment } from '../lanes/claimants.js';
 import type { DoorbellState } from '../store/doorbell.js';
 import type { Due, Priority } from '../store/due.js';
 import { type IndexEntry, laneOf, type WaitingTask } from '../store/task-record.js';

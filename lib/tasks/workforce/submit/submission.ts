@@ -6,8 +6,9 @@ import { nonFinite } from '../../../base/json-loss.js';
 import { isSameJson } from '../../../base/json-text.js';
 import { badOption, checkFlag, checkInteger, checkKeys } from '../../../base/option-checks.js';
 import { isPlain, PLAIN_TEXT_RULE } from '../../../base/plain-text.js';
+import { guarded } from '../../../base/thrown.js';
 import type { PoolContext } from '../pool/context.js';
-import { instrumentations } from '../pool/instrumentation.js';
+import { taskHooks } from '../pool/instrumentation.js';
 import {
   forBulkCall,
   readEach,
@@ -441,8 +442,8 @@ export function dueAfter(now: number, key: string, { priority = 2, delayMs = 0 }
 }
 
 function activeTraceContext(): TraceContext {
-  for (const hooks of instrumentations()) {
-    const active = hooks.traceContext?.();
+  for (const hooks of taskHooks.all) {
+    const active = guarded(() => hooks.traceContext?.());
     if (active !== undefined) return active;
   }
   return {};

@@ -4,7 +4,7 @@ import { TaskCommands } from '../../../../lib/cli/commands/tasks/task-command.js
 import type { DeadlineEnforcerClient } from '../../../../lib/cli/process/deadline-enforcer-client.js';
 import { zombieCheck } from '../../../../lib/cli/process/zombies.js';
 import { ReleaseTask } from '../../../../lib/tasks/workforce/pool/handler-errors.js';
-import { Finished, type Task } from '../../../../lib/tasks/workforce/run/claim.js';
+import { Finished, type Task } from '../../../../lib/tasks/workforce/run/handler.js';
 import { ON_LINUX } from '../../../support/skips.js';
 import { until } from '../../../support/until.js';
 

@@ -43,7 +43,7 @@ test.each([
   expect(started).toEqual(starts ? ['x', 'y'] : ['x']);
 });
 
-test('a waiting suspect uses no slot, is explained, and starts when the other\'s isolation is over', async () => {
+test("a waiting suspect uses no slot, is explained, and starts when the other's isolation is over", async () => {
   const { sim, pool, started, add } = await scene();
   await add('x', MANY);
   await add('y', MANY);

@@ -2,7 +2,7 @@
 
 import { describe, expect, test, vi } from 'vitest';
 import { Workforce, type WorkforceOptions } from '../../../../lib/tasks/workforce/index.js';
-import type { Handler, Task } from '../../../../lib/tasks/workforce/run/claim.js';
+import type { Handler, Task } from '../../../../lib/tasks/workforce/run/handler.js';
 import type { SubmitOptions } from '../../../../lib/tasks/workforce/submit/submission.js';
 import { keysOfOneLane } from '../../../support/simulation/tasks/workforce/setup.js';
 import {
