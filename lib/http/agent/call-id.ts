@@ -1,7 +1,7 @@
 /** Lets a client's repeated request recognise the tasks that its earlier requests have stored. */
 import { hash } from 'node:crypto';
 import type { Context } from 'hono';
-import { SUBMISSION_ID } from '../../tasks/workforce/tasks/submission.js';
+import { SUBMISSION_ID } from '../../tasks/workforce/submit/submission.js';
 import { headersOf } from '../api/request-parsing.js';
 import { SubmitHeaders } from './cluster-schemas.js';
 
