@@ -4,7 +4,8 @@
  */
 import type { Clock } from '../base/clock.js';
 import { TenureError } from '../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../base/latch.js';
+import type { ReadonlyLatch } from '../base/latch.js';
+import { Broadcast } from '../base/wake-up.js';
 import { compareVersions, type LeaseRecord, sameVersion } from '../lease/record.js';
 import type { Emitter } from './events.js';
 import { leaderStatusOf, sameLeadership } from './leader-status.js';
@@ -18,7 +19,7 @@ export class View {
   #latest: LeaseRecord | undefined;
   #versionsSeen = 0;
   #changes = 0;
-  #changed = new Latch();
+  readonly #changed = new Broadcast();
 
   constructor(
     private readonly election: string,
@@ -65,14 +66,12 @@ export class View {
     if (this.#changes > 0 && sameLeadership(was, record)) return;
     this.#changes += 1;
     this.emitter.emit('office', leaderStatusOf(this.election, record, this.clock.now().wall));
-    const changed = this.#changed;
-    this.#changed = new Latch();
-    changed.set();
+    this.#changed.notify();
   }
 
   /** Set at the next change of leadership. */
   get changed(): ReadonlyLatch {
-    return this.#changed;
+    return this.#changed.next;
   }
 
   #rewound(was: LeaseRecord, record: LeaseRecord | undefined): void {

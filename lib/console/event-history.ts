@@ -1,7 +1,8 @@
 /** A bounded, numbered history of events, from which pages can resume. */
 import { randomBytes } from 'node:crypto';
 import { BoundedMap } from '../base/bounded-map.js';
-import { anySet, Latch, type ReadonlyLatch } from '../base/latch.js';
+import { anySet, type ReadonlyLatch } from '../base/latch.js';
+import { Broadcast } from '../base/wake-up.js';
 import { type ConsoleEvent, replacementKey } from './console-events.js';
 
 /** Half an hour at three heartbeats per second. */
@@ -25,8 +26,8 @@ export class EventHistory {
   readonly #kept = new BoundedMap<string, NumberedEvent>(MAX_KEPT.events);
   #last = 0;
   #characters = 0;
-  /** Set when the next event is added. */
-  #added = new Latch();
+  /** Notified when an event is added. */
+  readonly #added = new Broadcast();
 
   constructor(private readonly maxEvents = MAX_EVENTS) {}
 
@@ -36,9 +37,7 @@ export class EventHistory {
     this.#events.push({ n: this.#last, event, json });
     this.#characters += json.length;
     while (this.#events.length > this.maxEvents || this.#characters > MAX_CHARACTERS) this.#drop(this.#events.shift()!);
-    const added = this.#added;
-    this.#added = new Latch();
-    added.set();
+    this.#added.notify();
   }
 
   /** The events after number `n`, or undefined if some of them were dropped. */
@@ -56,7 +55,7 @@ export class EventHistory {
 
   /** Resolves when there is an event after `n`, or when `stop` is set. */
   async waitForMore(n: number, stop: ReadonlyLatch | AbortSignal): Promise<void> {
-    if (this.#last <= n) await anySet(this.#added, stop);
+    if (this.#last <= n) await anySet(this.#added.next, stop);
   }
 
   #drop(old: NumberedEvent): void {

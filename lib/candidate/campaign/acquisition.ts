@@ -6,9 +6,10 @@
  * holds off other candidates for two heartbeats.
  */
 
-import { type Clock, sleep } from '../../base/clock.js';
+import { sleep } from '../../base/clock.js';
 import type { TenureError } from '../../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import type { ReadonlyLatch } from '../../base/latch.js';
+import { WakeUp } from '../../base/wake-up.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
 import type { Announcement } from '../hint.js';
@@ -74,7 +75,7 @@ export class Acquisition {
   readonly challenges: Challenges;
   /** The version for which the stagger delay has already elapsed. */
   #staggeredFor: string | undefined;
-  readonly #pause: PollSleep;
+  readonly #wake = new WakeUp();
   /** Idle without the option `wake`. */
   readonly #fastPath: FastPath;
   readonly #bidder: Bidder;
@@ -91,7 +92,6 @@ export class Acquisition {
     onCloned: () => void,
   ) {
     this.#watcher = new RecordWatcher(context);
-    this.#pause = new PollSleep(context.clock);
     this.#bidder = new Bidder(context, this.#watcher, this.#claims, holdOff, onCloned);
     this.#seniority = new Seniority(context);
     this.#fastPath = new FastPath(context, this.#watcher, this.#claims, holdOff, this.#seniority, this.#bidder);
@@ -111,7 +111,7 @@ export class Acquisition {
   /** Polls now instead of at the next heartbeat. `named` is the version from a wake-up datagram, if there was one. */
   wake(named?: Announcement): void {
     if (named !== undefined) this.#fastPath.onNamed(named);
-    this.#pause.end();
+    this.#wake.set();
   }
 
   /** See {@link Bidder.fenceSeenAt}. */
@@ -171,7 +171,7 @@ export class Acquisition {
       const seen = await this.#fastPath.unlessNamed(this.#watcher.poll({ until: stop }));
       if (seen === undefined) {
         fatal = this.#fatal(keepTrying);
-        if (fatal === undefined) await this.#pause.until(this.#watcher.nextMono, stop);
+        if (fatal === undefined) await this.#sleepUntil(this.#watcher.nextMono, stop);
         continue;
       }
       // 3. We may have won already: through a write whose reply was lost, or through a hand-over.
@@ -204,7 +204,7 @@ export class Acquisition {
       if (asOperator !== undefined) await asOperator(seen.record!);
       else if (outranks && !stop.isSet) await this.challenges.byPriority(seen.record!, this.holdOff.mayChallenge);
       const nextPollAt = this.challenges.nextPollAt(asOperator !== undefined);
-      await this.#pause.until(Math.min(plan?.until ?? 0, this.#watcher.nextStandbyMono, nextPollAt), stop);
+      await this.#sleepUntil(Math.min(plan?.until ?? 0, this.#watcher.nextStandbyMono, nextPollAt), stop);
     }
     const [taken] = await Promise.all([this.#resolveClaims(), this.#seniority.withdraw()]);
     if (taken === undefined && fatal !== undefined) throw fatal;
@@ -260,22 +260,11 @@ export class Acquisition {
     this.context.emitter.warnIfNoListener(failure);
     return undefined;
   }
-}
 
-/** A standby's sleep between two polls. Waking the candidate ends it early. */
-class PollSleep {
-  #wake = new Latch();
-
-  constructor(private readonly clock: Clock) {}
-
-  /** Ends the current pause, or the next one if there is none. */
-  end(): void {
-    this.#wake.set();
-  }
-
-  /** @param mono the end of the pause, in monotonic ms */
-  async until(mono: number, stop: ReadonlyLatch): Promise<void> {
-    await sleep(this.clock, mono - this.clock.now().mono, stop, this.#wake);
-    if (this.#wake.isSet) this.#wake = new Latch();
+  /** A standby's sleep between two polls. @param mono its end, in monotonic ms, unless the candidate is woken sooner */
+  async #sleepUntil(mono: number, stop: ReadonlyLatch): Promise<void> {
+    const { clock } = this.context;
+    await sleep(clock, mono - clock.now().mono, stop, this.#wake);
+    this.#wake.clear();
   }
 }

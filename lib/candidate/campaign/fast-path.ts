@@ -25,6 +25,7 @@
  */
 
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { WakeUp } from '../../base/wake-up.js';
 import { FREE_REASONS } from '../../lease/reasons.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Reply } from '../../lease/store.js';
@@ -42,7 +43,7 @@ import type { Seniority } from './seniority.js';
 
 export class FastPath {
   #named: Announcement | undefined;
-  #isNamed = new Latch();
+  readonly #isNamed = new WakeUp();
 
   constructor(
     private readonly context: Context,
@@ -63,13 +64,17 @@ export class FastPath {
   takeNamed(): Announcement | undefined {
     const named = this.#named;
     this.#named = undefined;
-    this.#isNamed = new Latch();
+    this.#isNamed.clear();
     return named;
   }
 
   /** Resolves with the result of the read, or with undefined as soon as a datagram names a version. */
   unlessNamed<T>(reads: Promise<T>): Promise<T | undefined> {
-    return Promise.race([reads, anySet(this.#isNamed).then(() => undefined)]);
+    const answered = new Latch();
+    const first = Promise.race([reads, anySet(this.#isNamed, answered).then(() => undefined)]);
+    const unsubscribe = () => answered.set();
+    reads.then(unsubscribe, unsubscribe);
+    return first;
   }
 
   /** Takes the named version: a released lease, or a hand-over that we asked for. */

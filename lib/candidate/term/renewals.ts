@@ -9,6 +9,7 @@ import { sleep } from '../../base/clock.js';
 import { isTenureError, isUnreadable } from '../../base/errors.js';
 import { hedgePolicy } from '../../base/hedge.js';
 import { anySet, Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { Broadcast, WakeUp } from '../../base/wake-up.js';
 import type { LostReason } from '../../lease/outcome.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import type { Context } from '../context.js';
@@ -48,8 +49,8 @@ export class Renewals {
   #replies = 0;
   /** The heartbeats in flight, oldest first. Setting a latch abandons its heartbeat. */
   readonly #inFlight: Latch[] = [];
-  #requested = new Latch();
-  #settled = new Latch();
+  readonly #requested = new WakeUp();
+  readonly #settled = new Broadcast();
   /** Resolves when the loop has stopped and no heartbeat is in flight. */
   readonly ended: Promise<void>;
   readonly meter: LossMeter;
@@ -75,7 +76,7 @@ export class Renewals {
   /** Sends an extra heartbeat now, unless one is being retried. The result is set when the next try has finished. */
   renewNow(): ReadonlyLatch {
     this.#requested.set();
-    return this.#settled;
+    return this.#settled.next;
   }
 
   /** Delays the next scheduled heartbeat until `mono`. Retries and the schedule are unaffected. */
@@ -86,19 +87,18 @@ export class Renewals {
   async #run(): Promise<void> {
     const { clock } = this.context;
     while (!this.term.renewalsEnded.isSet) {
-      const requested = this.#requested;
       const isRetry = this.#failures > 0;
       const at = this.#nextMono();
       const { mono } = clock.now();
       this.meter.running(mono, at - mono);
-      await sleep(clock, at - mono, this.term.renewalsEnded, ...(isRetry ? [] : [requested]));
+      await sleep(clock, at - mono, this.term.renewalsEnded, ...(isRetry ? [] : [this.#requested]));
       if (!this.term.mayRenew()) break;
-      if (requested.isSet) this.#requested = new Latch();
-      else if (this.#nextMono() > at) continue; // a late reply made the retry unnecessary, or it was postponed
+      const isRequested = this.#requested.clear();
+      if (!isRequested && this.#nextMono() > at) continue; // a late reply made the retry unnecessary, or it was postponed
       await this.#beat();
     }
     for (const abandon of this.#inFlight.splice(0)) abandon.set();
-    this.#settled.set();
+    this.#settled.end();
   }
 
   #nextMono(): number {
@@ -136,7 +136,7 @@ export class Renewals {
     this.#failures += 1;
     // An unreadable record needs a manual fix, so fast retries would not help.
     this.#retryMono = isUnreadable(failure) ? this.#dueMono : this.context.clock.now().mono + this.#pauseMs();
-    this.#settle();
+    this.#settled.notify();
   }
 
   #onResult(
@@ -166,13 +166,7 @@ export class Renewals {
     }
     this.#failures = 0;
     this.#replies += 1;
-    this.#settle();
-  }
-
-  #settle(): void {
-    const settled = this.#settled;
-    this.#settled = new Latch();
-    settled.set();
+    this.#settled.notify();
   }
 
   /**

@@ -1,6 +1,7 @@
 /** Leadership changes over HTTP, by long polling or server-sent events. */
 import type { SSEStreamingApi } from 'hono/streaming';
 import { anySet, firstOf, isSet, Latch, type ReadonlyLatch } from '../../base/latch.js';
+import { Broadcast } from '../../base/wake-up.js';
 import { Election } from '../../election/election.js';
 import { keepAlive } from '../server/keep-alive.js';
 import type { RequestOf, ResponseOf } from './routes.js';
@@ -91,7 +92,7 @@ class SharedObserver {
   users = 0;
   #latest: State | undefined;
   #failure: unknown;
-  #changed = new Latch();
+  readonly #changed = new Broadcast();
   /** The latest read that was sent, and the one queued behind it. */
   #sent: Promise<unknown> = Promise.resolve();
   #next: Promise<State> | undefined;
@@ -119,7 +120,7 @@ class SharedObserver {
     while (!isSet(stop)) {
       if (this.#failure !== undefined) throw this.#failure;
       const latest = this.#latest;
-      if (latest === undefined || latest.change === seen) await anySet(this.#changed, stop);
+      if (latest === undefined || latest.change === seen) await anySet(this.#changed.next, stop);
       else {
         seen = latest.change;
         yield latest;
@@ -136,7 +137,7 @@ class SharedObserver {
       for await (const _ of election.observe()) await this.now();
     } catch (error) {
       this.#failure = error;
-      this.#notify();
+      this.#changed.notify();
     }
   }
 
@@ -148,13 +149,7 @@ class SharedObserver {
     const { store } = this.table.election(this.name);
     const state = this.table.state(this.name, await this.table.send((o) => store.read(o)));
     this.#latest = state;
-    this.#notify();
+    this.#changed.notify();
     return state;
-  }
-
-  #notify(): void {
-    const changed = this.#changed;
-    this.#changed = new Latch();
-    changed.set();
   }
 }

@@ -6,7 +6,8 @@
  * starts then use the capacity that those have left over. A few starts crowd nothing out, and cause no pause.
  */
 import { type Clock, sleep } from '../../base/clock.js';
-import { Latch, type ReadonlyLatch } from '../../base/latch.js';
+import type { ReadonlyLatch } from '../../base/latch.js';
+import { Broadcast } from '../../base/wake-up.js';
 
 /**
  * The pause after each kind of throttled write. An outcome is written once, and DynamoDB grants capacity by the second. A
@@ -23,8 +24,8 @@ export class StartPacer {
   /** The starts that were throttled, and are still trying. */
   readonly heldUp = new Set<object>();
   #running = 0;
-  /** Set when the last running try ends. */
-  #idle = new Latch();
+  /** Notified when the last running try ends. */
+  readonly #idle = new Broadcast();
   /** In monotonic ms. */
   #pausedUntil = Number.NEGATIVE_INFINITY;
 
@@ -36,11 +37,10 @@ export class StartPacer {
 
   /** Starts give way to this try until it has ended. */
   protect<T>(running: Promise<T>): Promise<T> {
-    if (this.#running === 0) this.#idle = new Latch();
     this.#running += 1;
     return running.finally(() => {
       this.#running -= 1;
-      if (this.#running === 0) this.#idle.set();
+      if (this.#running === 0) this.#idle.notify();
     });
   }
 
@@ -49,7 +49,7 @@ export class StartPacer {
   }
 
   async waitForTurn(stop: ReadonlyLatch): Promise<void> {
-    while (this.isPaused && !stop.isSet) await sleep(this.clock, this.#pauseMs(), stop, this.#idle);
+    while (this.isPaused && !stop.isSet) await sleep(this.clock, this.#pauseMs(), stop, this.#idle.next);
   }
 
   #pauseMs(): number {

@@ -4,7 +4,8 @@
  */
 import { sleep } from '../../../base/clock.js';
 import { show, TenureError } from '../../../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
+import type { ReadonlyLatch } from '../../../base/latch.js';
+import { WakeUp } from '../../../base/wake-up.js';
 import type { Slot } from '../../../log/store.js';
 import type { CellContext } from '../context.js';
 import type { MachineTypes } from '../machine.js';
@@ -33,7 +34,7 @@ export class Peers<M extends MachineTypes> {
   #announcedAt = Number.NEGATIVE_INFINITY;
   /** Slots from a writer. They are applied in the loop, where a failure reloads the state. */
   readonly #inbox: Slot[] = [];
-  #received = new Latch();
+  readonly #received = new WakeUp();
   readonly #polling: Polling;
 
   constructor(
@@ -112,7 +113,7 @@ export class Peers<M extends MachineTypes> {
       }
       // Last, so that the batch is not sent elsewhere if these slots contain it.
       this.writer().wake();
-      this.#received = new Latch();
+      this.#received.clear();
       await sleep(clock, Math.ceil(checkAt - now), stop, this.#received);
     }
   }

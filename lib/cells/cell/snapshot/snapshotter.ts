@@ -5,7 +5,8 @@
 import { advisedForCell } from '../../../base/advised-command.js';
 import { sleep } from '../../../base/clock.js';
 import { TenureError } from '../../../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
+import type { ReadonlyLatch } from '../../../base/latch.js';
+import { Broadcast, WakeUp } from '../../../base/wake-up.js';
 import { PARTITION_WRITE_UNITS } from '../../../log/store.js';
 import type { CellContext } from '../context.js';
 import type { MachineTypes } from '../machine.js';
@@ -47,9 +48,9 @@ export class Snapshotter<M extends MachineTypes> {
   /** The latest snapshot known to this gateway. */
   #last: SnapshotPointer | undefined;
   /** Set while writes wait for a snapshot. */
-  #needed = new Latch();
-  /** Set, and replaced, whenever this gateway has taken one. */
-  #taken = new Latch();
+  readonly #needed = new WakeUp();
+  /** Notified whenever this gateway has taken one. */
+  readonly #taken = new Broadcast();
   #isSweepDue = false;
   /** Why the next snapshot must repair the cell, if it must. */
   #damage: string | undefined;
@@ -104,7 +105,7 @@ export class Snapshotter<M extends MachineTypes> {
       await this.#readPointer();
       if (this.hasRoom(slot)) return;
       this.#needed.set();
-      await sleep(clock, timings.leaseMs / 10, stop, this.#taken);
+      await sleep(clock, timings.leaseMs / 10, stop, this.#taken.next);
     }
   }
 
@@ -129,7 +130,7 @@ export class Snapshotter<M extends MachineTypes> {
     let dueAfter: number | undefined;
     for (let round = 0; !stop.isSet; round += 1) {
       await sleep(clock, timings.leaseMs, stop, this.#needed);
-      this.#needed = new Latch();
+      this.#needed.clear();
       if (this.context.relay?.isRelaying) continue;
       try {
         if (round % AUDIT_LEASES === 0 && !stop.isSet) await this.#audit();
@@ -159,7 +160,7 @@ export class Snapshotter<M extends MachineTypes> {
   async sweep(stop: ReadonlyLatch, pace: Pace): Promise<void> {
     const { clock, timings, snapshots } = this.context;
     while (!stop.isSet && snapshots.sweep !== undefined) {
-      await sleep(clock, timings.leaseMs, stop, this.#taken);
+      await sleep(clock, timings.leaseMs, stop, this.#taken.next);
       if (!this.#isSweepDue) continue;
       this.#isSweepDue = false;
       await reportingFailure(this.context, () => snapshots.sweep?.(pace));
@@ -252,8 +253,7 @@ export class Snapshotter<M extends MachineTypes> {
       this.pacer.isSaving = false;
       this.#isSweepDue = true;
     }
-    this.#taken.set();
-    this.#taken = new Latch();
+    this.#taken.notify();
   }
 
   /** Saves nothing if the state needs a check, and the log does not lead to it. */

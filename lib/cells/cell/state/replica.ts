@@ -1,7 +1,8 @@
 /** The read path of a gateway: it keeps the local copy of the replicated state up to date with the log. */
 import { sleep } from '../../../base/clock.js';
 import { isTenureError, isTransient } from '../../../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
+import type { ReadonlyLatch } from '../../../base/latch.js';
+import { WakeUp } from '../../../base/wake-up.js';
 import type { Slot } from '../../../log/store.js';
 import type { CellContext } from '../context.js';
 import type { MachineTypes } from '../machine.js';
@@ -18,7 +19,7 @@ export class Replica<M extends MachineTypes> {
   /** The read in flight, and the one that is queued behind it. */
   #reading: Promise<void> = Promise.resolve();
   #next: Promise<void> | undefined;
-  #notified = new Latch();
+  readonly #notified = new WakeUp();
   /**
    * The size of the first read: one more than the previous read found. Reading ahead is not free, because an unwritten
    * position still holds a slot of the previous lap, which is billed by its size.
@@ -115,8 +116,7 @@ export class Replica<M extends MachineTypes> {
     const { clock, timings } = this.context;
     for (let failures = 0; !stop.isSet;) {
       await sleep(clock, timings.pollMs * 2 ** Math.min(failures, 5), stop, this.#notified);
-      const isNotified = this.#notified.isSet;
-      if (isNotified) this.#notified = new Latch();
+      const isNotified = this.#notified.clear();
       if (stop.isSet) return;
       const startedAt = clock.now().mono;
       if (!isNotified && startedAt + timings.pollMs < this.#readAt + pauseMs()) {

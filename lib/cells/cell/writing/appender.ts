@@ -6,8 +6,9 @@
 
 import { type Instant, sleep } from '../../../base/clock.js';
 import { isTenureError, isTransient, type TenureError } from '../../../base/errors.js';
-import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
+import type { ReadonlyLatch } from '../../../base/latch.js';
 import { backoffMs } from '../../../base/retry.js';
+import { WakeUp } from '../../../base/wake-up.js';
 import { isThrottled } from '../../../dynamo/failure.js';
 import { type AppendResult, type Slot, writeUnitsOf } from '../../../log/store.js';
 import type { CellContext } from '../context.js';
@@ -39,7 +40,7 @@ export class Appender<M extends MachineTypes> {
   writing = 0;
   #nonce: string;
   #queue: WriteQueue<M['command']>;
-  #work = new Latch();
+  readonly #work = new WakeUp();
   /** Whether the loop waits for work, and so notices by itself when a batch is due. */
   #isIdle = true;
   #reportedAt = Number.NEGATIVE_INFINITY;
@@ -158,7 +159,7 @@ export class Appender<M extends MachineTypes> {
       const idleMs = this.#idleMs();
       this.#isIdle = idleMs > 0;
       if (this.#isIdle) {
-        this.#work = new Latch();
+        this.#work.clear();
         await sleep(clock, Math.ceil(idleMs), stop, this.#work);
         continue;
       }

@@ -3,6 +3,7 @@
 import { every, realClock } from '../../../base/clock.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { anySet, Latch } from '../../../base/latch.js';
+import { WakeUp } from '../../../base/wake-up.js';
 import { CONFIG, parentOf, ROOT } from '../machine/paths.js';
 import type { AclEntry, CopiedNode } from '../machine/types.js';
 import { responseTo } from '../server/digest-md5.js';
@@ -62,7 +63,7 @@ export class Source {
   readonly #closed = new Latch();
   #stopPinging = () => {};
   #changed = new Set<string>();
-  #hasChanges = new Latch();
+  readonly #hasChanges = new WakeUp();
 
   /** @throws TenureError `BadOption` if the server does not respond, or rejects the user */
   static async connect(address: SourceAddress): Promise<Source> {
@@ -160,7 +161,7 @@ export class Source {
     if (this.isClosed) throw this.#lost();
     const paths = [...this.#changed].sort();
     this.#changed = new Set();
-    this.#hasChanges = new Latch();
+    this.#hasChanges.clear();
     return paths;
   }
 

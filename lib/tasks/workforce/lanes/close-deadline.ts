@@ -1,9 +1,10 @@
 /** Limits a closing worker's last acknowledgement in an outage, so that its wait is not added to that for outcomes. */
 import type { Clock } from '../../../base/clock.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
+import { WakeUp } from '../../../base/wake-up.js';
 
 export class CloseDeadline {
-  #reached = new Latch();
+  readonly #reached = new WakeUp();
   /** Set when the table answers. Undefined unless an answer is awaited. */
   #answered: Latch | undefined;
 
@@ -30,6 +31,6 @@ export class CloseDeadline {
   reset(): void {
     this.#answered?.set();
     this.#answered = undefined;
-    if (this.#reached.isSet) this.#reached = new Latch();
+    this.#reached.clear();
   }
 }

@@ -6,6 +6,7 @@ import { sleep } from '../../../base/clock.js';
 import { show, TenureError } from '../../../base/errors.js';
 import { anySet, firstOf, Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import { bindAdvice, type UdpOptions, type UdpSocket } from '../../../base/udp.js';
+import { WakeUp } from '../../../base/wake-up.js';
 import { asTenureError } from '../../../candidate/request.js';
 import { shareSocket } from '../../../election/wake/datagrams.js';
 import type { Membership } from '../../cluster/membership.js';
@@ -66,7 +67,7 @@ export class TaskRunner implements WorkerRole {
   /** Since when the plan has not allowed this worker to start tasks, in monotonic ms. */
   #blockedSince: number | undefined;
   /** Set when lanes may need a query before the next poll. */
-  #wake = new Latch();
+  readonly #wake = new WakeUp();
   /** Each task starts in the context of `work()`, whoever has submitted it or freed its slot. */
   readonly #start = bindContext((me: WorkerSession, task: QueuedTask) => void this.#process(me, task));
 
@@ -128,7 +129,7 @@ export class TaskRunner implements WorkerRole {
     void reportCounts(context, stop);
     this.#listening = this.#listen();
     while (!stop.isSet) {
-      this.#wake = new Latch();
+      this.#wake.clear();
       const current = this.#current;
       if (current !== undefined) {
         await (clock.now().mono >= this.#pollAt ? this.#poll() : this.#query(this.#queue!.lanesToRefill()));

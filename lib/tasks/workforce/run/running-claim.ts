@@ -1,6 +1,7 @@
 /** Watches one claim while its handler runs: whether the task is cancelled or taken over, and the pool's token. */
 import { sleep } from '../../../base/clock.js';
 import { firstOf, Latch, type ReadonlyLatch } from '../../../base/latch.js';
+import { WakeUp } from '../../../base/wake-up.js';
 import type { Stalls } from '../blame/stalls.js';
 import type { WorkerSession } from '../lanes/session.js';
 import type { PoolContext } from '../pool/context.js';
@@ -27,7 +28,7 @@ export class RunningClaim {
   #loss: LossCause | undefined;
   /** When its handler started, in monotonic ms. */
   #startedAt = Number.POSITIVE_INFINITY;
-  #checkNow = new Latch();
+  readonly #checkNow = new WakeUp();
 
   constructor(
     private readonly context: PoolContext,
@@ -123,7 +124,7 @@ export class RunningClaim {
     for (;;) {
       await sleep(clock, CHECK_POLLS * pollMs, this.ended, this.over, this.#checkNow);
       if (this.ended.isSet || this.over.isSet) return;
-      this.#checkNow = new Latch();
+      this.#checkNow.clear();
       // Whoever takes the task over after a consistent read has a higher token than any that was known before it.
       const token = this.#poolToken();
       const check = async () =>

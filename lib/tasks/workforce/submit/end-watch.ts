@@ -1,5 +1,6 @@
 /** One wait for a batch of tasks: which workers it asks to report their ends, and when it reads before its next poll. */
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
+import { WakeUp } from '../../../base/wake-up.js';
 import type { PoolContext } from '../pool/context.js';
 import { idOf } from '../pool/end-datagrams.js';
 import type { LanePlan } from '../store/plan.js';
@@ -39,7 +40,7 @@ export class EndWatch {
   /** When all workers were last asked, in monotonic ms. */
   #askedAt: number;
   #hasPolled = false;
-  #news = new Latch();
+  readonly #news = new WakeUp();
   readonly #closed = new Latch();
 
   /**
@@ -69,8 +70,7 @@ export class EndWatch {
 
   /** Call it before each read. @returns whether there was {@link news}, so that all open tasks need a consistent read */
   takeNews(): boolean {
-    if (!this.#news.isSet) return false;
-    this.#news = new Latch();
+    if (!this.#news.clear()) return false;
     for (const key of this.#announced.keys()) this.#announced.set(key, 'checked');
     return true;
   }
