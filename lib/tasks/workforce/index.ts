@@ -13,7 +13,6 @@ export type { EarlierOutcome, Retried, RetryOptions } from './operator/redrive.j
 export type { TaskErrorEvent, TaskEvent, TaskEvents } from './pool/events.js';
 export { NonRetryableError, PostponeError, RetryAfterError } from './pool/handler-errors.js';
 export type { Handler, Task } from './run/handler.js';
-export type { Worker } from './run/worker.js';
 export type { Priority } from './store/due.js';
 export type { TaskFailure } from './store/failure.js';
 export type { BackoffOptions } from './store/policy.js';
@@ -23,6 +22,7 @@ export type { TraceContext } from './store/trace-context.js';
 export { createWorkTable } from './store/work-table.js';
 export type { TaskResult } from './submit/results.js';
 export type { RescheduleOptions, SubmitOptions, Submitted } from './submit/submission.js';
+export type { Worker } from './worker.js';
 export {
   type CancelAllOptions,
   type CountsOptions,

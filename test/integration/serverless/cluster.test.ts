@@ -14,7 +14,7 @@ import { publishBatch } from '../../../lib/serverless/publishing.js';
 import { actAsRegistrar, countCluster, expireMembersOf } from '../../../lib/serverless/registrar.js';
 import { Cluster, type MemberChange } from '../../../lib/tasks/cluster/index.js';
 import { createWorkTable, Workforce } from '../../../lib/tasks/workforce/index.js';
-import { Worker } from '../../../lib/tasks/workforce/run/worker.js';
+import { Worker } from '../../../lib/tasks/workforce/worker.js';
 import { ignoreStalls } from '../../support/ignore-stalls.js';
 import { freshTable, type TestTable } from '../../support/table.js';
 import { until } from '../../support/until.js';

@@ -3,7 +3,7 @@ import { at, type Mutant } from './mutant.js';
 
 const tasks = at('lib/tasks/workforce/store/task-store.ts');
 const redrive = at('lib/tasks/workforce/operator/redrive.ts');
-const claim = at('lib/tasks/workforce/run/claim.ts');
+const claim = at('lib/tasks/workforce/run/task-try.ts');
 const wait = at('lib/tasks/workforce/submit/parent-wait.ts');
 
 const TWICE = { scenario: 'a retry lands a second time after its task has failed again' };

@@ -14,9 +14,9 @@ const plans = at('lib/tasks/workforce/store/plan-store.ts');
 const tasks = at('lib/tasks/workforce/store/task-store.ts');
 const runner = at('lib/tasks/workforce/run/runner.ts');
 const groups = at('lib/tasks/workforce/store/groups.ts');
-const claim = at('lib/tasks/workforce/run/claim.ts');
+const claim = at('lib/tasks/workforce/run/task-try.ts');
 const fence = at('lib/tasks/workforce/store/task-fence.ts');
-const worker = at('lib/tasks/workforce/run/worker.ts');
+const worker = at('lib/tasks/workforce/worker.ts');
 
 const ANSWERS = { scenario: 'every response to a task write is lost once' };
 const LATE_END = { scenario: "a crashed worker's result lands after another has claimed the task" };

@@ -105,7 +105,7 @@ describe('the end of a piece of work', () => {
     ['package-lock.json', ['versions']],
     ['lib/election/election.ts', ['mutants', 'all-seeds', 'nemesis']],
     ['lib/cloud/shared/function.ts', ['mutants', 'alarms']],
-    ['lib/tasks/workforce/run/worker.ts', ['mutants', 'all-seeds', 'nemesis']],
+    ['lib/tasks/workforce/worker.ts', ['mutants', 'all-seeds', 'nemesis']],
     ['lib/log/log.ts', ['mutants', 'robustness', 'all-seeds', 'nemesis', 'rehearsal']],
     ['lib/cells/etcd/protocol.ts', ['mutants', 'robustness', 'all-seeds', 'nemesis', 'rehearsal', 'etcd']],
     ['lib/names/node-version.ts', ['mutants', 'rehearsal', 'clients', 'etcd', 'registry']],

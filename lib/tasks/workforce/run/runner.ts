@@ -24,10 +24,10 @@ import type { Due } from '../store/due.js';
 import { currentClaimants } from '../store/plan.js';
 import { expiresAt } from '../store/policy.js';
 import type { WaitingTask } from '../store/task-record.js';
-import { type ClaimOptions, TaskClaim } from './claim.js';
 import { RunningClaim } from './running-claim.js';
 import { isRunningElsewhere, type Taken, take } from './take.js';
 import { type QueuedTask, TaskQueue, titleOf } from './task-queue.js';
+import { type ClaimOptions, TaskClaim } from './task-try.js';
 
 /** For how many polls a task is skipped that runs elsewhere, waits for another suspect or has caused an unexpected error. */
 const LONG_SKIP_POLLS = 60;

@@ -12,7 +12,7 @@ import type { LeaseKeys } from '../../../../../lib/lease/key.js';
 import type { Fault } from '../../../../../lib/simulation/election/faults.js';
 import { SimulatedHost } from '../../../../../lib/simulation/kernel/machine.js';
 import { type LaneView, type OwnedLane, type OwnOptions, Workforce } from '../../../../../lib/tasks/workforce/index.js';
-import type { Worker } from '../../../../../lib/tasks/workforce/run/worker.js';
+import type { Worker } from '../../../../../lib/tasks/workforce/worker.js';
 import { requestsOf } from '../../../memory-table/memory-table.js';
 import { NO_FAULT, required } from '../../../required-faults.js';
 import { ClusterSimulation, type Process } from '../cluster/simulation.js';

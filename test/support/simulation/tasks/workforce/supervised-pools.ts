@@ -2,7 +2,7 @@
 import { sleep } from '../../../../../lib/base/clock.js';
 import type { Sender } from '../../../../../lib/dynamo/send.js';
 import { type SubmitOptions, type Task, Workforce } from '../../../../../lib/tasks/workforce/index.js';
-import type { Worker } from '../../../../../lib/tasks/workforce/run/worker.js';
+import type { Worker } from '../../../../../lib/tasks/workforce/worker.js';
 import { MemoryTable, requestsOf } from '../../../memory-table/memory-table.js';
 import { NO_FAULT, optional, required } from '../../../required-faults.js';
 import { type Protection, UNPROTECTED } from '../cluster/guardians.js';

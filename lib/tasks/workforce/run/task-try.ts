@@ -17,9 +17,9 @@ import { TaskFence } from '../store/task-fence.js';
 import type { Ending, Placement, Release, TaskRecord, TaskReply } from '../store/task-record.js';
 import { jsonText } from '../store/task-store.js';
 import { callHandler, type HandlerOptions } from './call-handler.js';
-import { ClaimReport } from './claim-report.js';
 import { outcomeOf, type TryFacts } from './outcome.js';
 import type { RunningClaim } from './running-claim.js';
+import { ClaimReport } from './try-report.js';
 
 export interface ClaimOptions extends HandlerOptions {
   /** Set when the worker is closing. */
