@@ -42,7 +42,7 @@ export class Library implements AsyncDisposable {
   async pool(): Promise<Workforce> {
     const tableName = `${this.table.tableName}-work`;
     const pool = this.keep(new Workforce({ cluster: this.cluster(), name: 'sums', tableName }));
-    await pool.context.lanes();
+    await pool.context.ensureLanes();
     return pool;
   }
 

@@ -18,7 +18,7 @@ ignoreStalls();
 test.concurrent("an operator changes its pool's checkpoints, but not those of another pool, or the plan", async () => {
   await using account = await Account.open(policyOfGrant('pool-operator=shop/feed'));
   const others = ['feed2', 'feed-2', 'fee'];
-  for (const name of ['feed', ...others]) await account.pool('shop', name).pool.context.lanes(); // creates the plan
+  for (const name of ['feed', ...others]) await account.pool('shop', name).pool.context.ensureLanes(); // creates the plan
   await account.expectAllowed(() => account.run('checkpoint set shop/feed/15 42 --yes'));
   await account.sent('UpdateItem', 'pool#feed#plan');
 

@@ -15,7 +15,7 @@ async function overviewOf({ table: { client, tableName }, name }: Scene, mayRead
   await createWorkTable({ client, tableName: 'work' });
   const cluster = new Cluster({ name, tableName, client, pollMs: 6_000 });
   const pools = Array.from({ length: 30 }, (_, n) => new Workforce({ cluster, name: `p${n}`, tableName: 'work' }));
-  for (const pool of pools) await pool.context.lanes();
+  for (const pool of pools) await pool.context.ensureLanes();
   let requests = 0;
   const send = (...args: Parameters<typeof client.send>) => {
     requests += 1;

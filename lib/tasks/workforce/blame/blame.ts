@@ -4,7 +4,7 @@
  * 1. A start is a loss if its worker vanishes, is blocked until its lease ends, or abandons it at a Lambda time limit.
  * 2. Only that worker can clear it, by surviving and reporting an outage, a shutdown or a neighbour that it saw block.
  * 3. A task is `dead` after twice `maxDeaths` losses, or from `maxDeaths` on if it was seen to cause one, or was marked
- *    as running alone in one, other than by rule 5.
+ *    as running alone in one. Running alone in its last two starts is no evidence, because rule 5 brings that about.
  * 4. After `maxDeaths` losses, it first backs off for up to four leases, so that tasks that were lost together restart
  *    apart.
  * 5. A task with two losses is a suspect, and in its last two starts it shares its process with no other suspect, until
@@ -20,13 +20,13 @@
  *   have failed, it waits for two polls, so that a surviving worker can record its result first.
  * - A worker finds a blocked event loop by a late timer. It times each handler's code up to the first `await`, and
  *   beyond that while a task that has had a loss is running.
- * - A crashed worker cannot say what it was running. So a last try stores `alone` before it starts. Any other handler
+ * - A crashed worker cannot say what it was running. So a start that may be the last stores `alone` before it starts. Any other handler
  *   of the process first waits until that attribute is replaced, for at most a lease.
  */
 
 import { isCrashing } from '../lanes/takeovers.js';
 import type { Takeover } from '../store/plan.js';
-import { laneOf, type TaskRecord } from '../store/task-record.js';
+import { bucketOf, type TaskRecord } from '../store/task-record.js';
 
 const MAX_BACKOFF_LEASES = 4;
 const BACKOFF_STEPS = 1_000;
@@ -37,8 +37,8 @@ const MAX_CRASHES_LEASES = 20;
 /** A task lists this many of its latest lost claims. */
 const MAX_LISTED = 5;
 
-/** Whether the claim that has brought the count to `claims` may be the task's last. */
-export const isLastTry = ({ claims, maxDeaths }: Pick<TaskRecord, 'claims' | 'maxDeaths'>): boolean =>
+/** Whether the claim that has brought the count to `claims` may be the task's last start. */
+export const mayBeLastStart = ({ claims, maxDeaths }: Pick<TaskRecord, 'claims' | 'maxDeaths'>): boolean =>
   claims >= maxDeaths;
 
 /** Whether a task that was just claimed runs after two losses or more. */
@@ -58,7 +58,7 @@ export function verdictOn(task: TaskRecord): string | undefined {
 }
 
 /** How a lost claim is taken over. */
-interface TakeoverTerms {
+interface TakeoverDelay {
   /** For how long the claim stays in place once its worker is found to be gone. */
   readonly delayMs: number;
   /** The task's `savedMs` afterwards; undefined if it has none. */
@@ -66,12 +66,12 @@ interface TakeoverTerms {
 }
 
 /** @param last the pool's last takeover, in which this loss was found */
-export function takeoverTerms(task: TaskRecord, leaseMs: number, now: number, last: Takeover = {}): TakeoverTerms {
+export function takeoverDelay(task: TaskRecord, leaseMs: number, now: number, last: Takeover = {}): TakeoverDelay {
   const next = { ...task, claims: task.claims + 1, losses: withLoss(task) };
   const mayRun = verdictOn(next) === undefined;
   const delayMs = mayRun ? backoffMs(task, leaseMs) : VERDICT_LEASES * leaseMs;
   const savedMs = (task.savedMs ?? 0) + (last.savedMs ?? 0);
-  if (!isLastTry(next)) return { delayMs, savedMs: savedMs || undefined };
+  if (!mayBeLastStart(next)) return { delayMs, savedMs: savedMs || undefined };
   const crashesMs = mayRun && isCrashing(last, now, { leaseMs }) ? MAX_CRASHES_LEASES * leaseMs : 0;
   return { delayMs: Math.max(delayMs + savedMs, crashesMs), savedMs: task.savedMs && 0 };
 }
@@ -83,7 +83,7 @@ export function takeoverTerms(task: TaskRecord, leaseMs: number, now: number, la
 export function backoffMs({ key, by, claims, maxDeaths }: TaskRecord, leaseMs: number): number {
   const round = claims - maxDeaths;
   if (round < 0 || round >= maxDeaths) return 0;
-  const share = laneOf(`${key} ${by} ${Math.floor(round / 2)}`, BACKOFF_STEPS) / BACKOFF_STEPS;
+  const share = bucketOf(`${key} ${by} ${Math.floor(round / 2)}`, BACKOFF_STEPS) / BACKOFF_STEPS;
   return Math.round((round % 2 === 0 ? share : 1 - share) * MAX_BACKOFF_LEASES * leaseMs);
 }
 

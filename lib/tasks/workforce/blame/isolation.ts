@@ -1,12 +1,12 @@
 /**
- * Stores whether a task on its last try runs alone, because a crashed worker cannot report it; see `blame.ts`. All pools of a
+ * Stores whether a task runs alone in a start that may be its last, because a crashed worker cannot report it; see `blame.ts`. All pools of a
  * `Cluster` share one event loop, and so one instance.
  */
 import { sleep } from '../../../base/clock.js';
 import { Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import type { ClusterContext } from '../../cluster/context.js';
 import type { TaskRecord } from '../store/task-record.js';
-import { isLastTry, isSuspect, runsApart } from './blame.js';
+import { isSuspect, mayBeLastStart, runsApart } from './blame.js';
 import { Stalls } from './stalls.js';
 import { Suspects } from './suspects.js';
 
@@ -49,7 +49,7 @@ export class Isolation {
     this.suspects = new Suspects(cluster);
   }
 
-  /** Whether no other handler has run since this claim's started. Known only on a last try. */
+  /** Whether no other handler has run since this claim's started. Known only in a start that may be its last. */
   isAlone(claim: Claim): boolean {
     return this.#sole?.claim === claim && !this.#sole.isJoined.isSet;
   }
@@ -68,7 +68,7 @@ export class Isolation {
       await sleep(clock, timings.leaseMs, this.#sole.unmarked, revoked);
     }
     // Being kept apart must not cost a task its last start.
-    const isJudged = isLastTry(claim.task) && !runsApart(claim.task);
+    const isJudged = mayBeLastStart(claim.task) && !runsApart(claim.task);
     if (isJudged && !revoked.isSet && this.#running.size === 1) await this.#mark(claim, mark);
   }
 

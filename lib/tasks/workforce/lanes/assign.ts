@@ -5,7 +5,7 @@
 
 import type { HasExpired } from '../../../lease/observed-age.js';
 import type { LeaseRecord } from '../../../lease/record.js';
-import { isReleased, type Lane, suffixOf, type WorkerAck } from '../store/plan.js';
+import { hasOwnerStopped, type Lane, suffixOf, type WorkerAck } from '../store/plan.js';
 
 /** The assigner's knowledge of a lane's owner. */
 export interface OwnerState {
@@ -29,7 +29,8 @@ export function isFree(
   waited: HasExpired,
 ): boolean {
   const { owner, drain } = lane;
-  if (owner === undefined || isReleased(lane, number, ack) || hasMembershipEnded(owner, lease, waited)) return true;
+  if (owner === undefined || hasOwnerStopped(lane, number, ack) || hasMembershipEnded(owner, lease, waited))
+    return true;
   return drain !== undefined && waited(`${owner} was revoked at ${drain}`, leaseMs);
 }
 

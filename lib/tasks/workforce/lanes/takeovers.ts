@@ -3,10 +3,11 @@
  * would crash all workers within a second.
  *
  * - A pool takes over from one crash at once. It then pauses for 30 s, or a lease if that is shorter.
- * - If another worker crashes meanwhile, the next pause is a whole lease, which is the pace without guardians.
+ * - If another worker crashes meanwhile, the next pause is a whole lease, which is the pace without guardians. With the
+ *   default lease of 30 s, the two pauses are equally long.
  * - Once the short pause has passed without a crash, the next takeover is immediate again.
- * - If a guardian has released the assigner while a crashed worker waits, its successor does nothing for the lease that
- *   this has saved. Otherwise restarted workers would get work, and crash, that much sooner. A long pause begins then.
+ * - If a guardian has released the assigner while a crashed worker waits, its successor does nothing for one lease of
+ *   the assigner, at most 10 s, which is the time that the guardian has saved. Otherwise restarted workers would get work, and crash, that much sooner. A long pause begins then.
  *
  * The plan counts the takeovers, because the assigner may be the next to crash. Each assigner times the pause anew on its
  * own clock, as it would a lease, so no clocks are compared. The pause also ends when the registrar deletes the member's

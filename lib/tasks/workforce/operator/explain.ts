@@ -1,7 +1,7 @@
 /** Says in sentences what a task is doing or waiting for, and what an operator can do about it. */
 import { formatDuration } from '../../../base/durations.js';
 import { isTenureError, show } from '../../../base/errors.js';
-import { isLastTry, isSuspect } from '../blame/blame.js';
+import { isSuspect, mayBeLastStart } from '../blame/blame.js';
 import type { PoolContext } from '../pool/context.js';
 import { withRetries } from '../pool/requests.js';
 import type { TaskRecord } from '../store/task-record.js';
@@ -41,7 +41,7 @@ function delayOf({ cluster }: PoolContext, task: TaskRecord): string[] {
   const { key, due, tries, claims } = task;
   if (due!.isReached(cluster.clock.now().wall)) return [];
   const failures = tries === 1 ? 'a failed try' : `${tries} failed tries`;
-  const causes = [...(tries > 0 ? [failures] : []), ...(isLastTry(task) ? [lostStarts(claims)] : [])];
+  const causes = [...(tries > 0 ? [failures] : []), ...(mayBeLastStart(task) ? [lostStarts(claims)] : [])];
   const why = causes.length === 0 ? '' : `, as a backoff after ${causes.join(' and ')}`;
   return [`Task ${show(key)} waits until ${new Date(due!.at).toISOString()}${why}. To run it now, reschedule it.`];
 }
@@ -58,14 +58,14 @@ function lastStartOf(task: TaskRecord, { savedMs = 0, isCrashing }: Partial<Pool
     ...(totalMs > 0 ? [`for the ${formatDuration(totalMs)} that guardians may have saved`] : []),
     ...(isCrashing ? ["until the pool's crashes have stopped"] : []),
   ];
-  if (waits.length === 0 || !isLastTry({ ...task, claims: task.claims + 1 })) return '';
+  if (waits.length === 0 || !mayBeLastStart({ ...task, claims: task.claims + 1 })) return '';
   return ` That start may be its last, so it first waits ${waits.join(', and ')}.`;
 }
 
 /** The next step for a task whose worker is gone. */
 function restartOf(task: TaskRecord, takeover: Partial<PoolWorkers['takeover']>): string {
   const saved = lastStartOf(task, takeover);
-  if (!isLastTry(task)) return RESTART + saved + isolationOf(task);
+  if (!mayBeLastStart(task)) return RESTART + saved + isolationOf(task);
   return (
     `After ${lostStarts(task.claims)}, with \`maxDeaths\` ${task.maxDeaths}, a live worker waits up to four leases ` +
     `before it starts the task again or gives it up as dead.${saved}${isolationOf(task)}`

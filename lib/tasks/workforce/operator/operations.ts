@@ -44,7 +44,7 @@ export async function reschedule(context: PoolContext, key: string, options: Res
     const to = Due.of(priority ?? from.priority, at, key, delay);
     if (to.equals(from)) return true;
     // The item does not say which lane an older release put it in.
-    const lanes = task.ordered ? [] : [...Array(await withRetries(context, context.lanes)).keys()];
+    const lanes = task.ordered ? [] : [...Array(await withRetries(context, context.ensureLanes)).keys()];
     task = (await withRetries(context, () => ringing(context, lanes, () => tasks.reschedule(from, to)))).task;
     // If the response was lost, a worker may have claimed the task before the retry. Only a move lets it start so early.
     const now = cluster.clock.now().wall;

@@ -12,7 +12,7 @@ import { readEach, withRetries } from '../pool/requests.js';
 import { batchesOf } from '../store/batches.js';
 import { Due, type Priority } from '../store/due.js';
 import { failureOf, stackOf, type TaskFailure } from '../store/failure.js';
-import { incarnationOf, isReleased } from '../store/plan.js';
+import { hasOwnerStopped, incarnationOf } from '../store/plan.js';
 import { isDismissed, type RetryableState, type TaskRecord, type TaskState } from '../store/task-record.js';
 import { type EarlierOutcome, earlierOutcomes } from './redrive.js';
 
@@ -83,7 +83,7 @@ export async function describeLanes(context: PoolContext, max: number): Promise<
   const idOf = await memberIds(context);
   return mapInBatches([...plan.lanes.entries()], async ([number, lane]): Promise<LaneView> => {
     // After the last worker has closed, no assigner is left to take its lanes out of the plan.
-    const owner = lane.owner && !isReleased(lane, number, acks.get(lane.owner)) ? idOf(lane.owner) : undefined;
+    const owner = lane.owner && !hasOwnerStopped(lane, number, acks.get(lane.owner)) ? idOf(lane.owner) : undefined;
     const { open, isMore, oldestAt = Number.POSITIVE_INFINITY } = await tasks.backlog(number, max);
     const oldestMs = Math.max(0, cluster.clock.now().wall - oldestAt);
     const ack = owner === undefined ? undefined : acks.get(lane.owner!);
@@ -213,7 +213,7 @@ export async function reportCounts(context: PoolContext, stop: ReadonlyLatch): P
   }
 }
 
-/** Unlike `context.lanes()`, this does not create the plan. */
+/** Unlike `context.ensureLanes()`, this does not create the plan. */
 export async function laneNumbers(context: PoolContext): Promise<number[]> {
   const plan = (await withRetries(context, () => context.plans.read())) ?? context.plans.lastSeen;
   return [...(plan?.lanes.keys() ?? [])];

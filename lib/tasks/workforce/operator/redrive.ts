@@ -168,7 +168,7 @@ function reopen(context: PoolContext, task: TaskRecord, reopening: Reopening): P
 const isPlaced = ({ rings, home }: TaskRecord): boolean => rings === true || home !== undefined;
 
 async function homeOf(context: PoolContext, task: TaskRecord): Promise<number> {
-  return task.home ?? laneOf(task.ordered ? task.group! : task.key, await context.lanes());
+  return task.home ?? laneOf(task.ordered ? task.group! : task.key, await context.ensureLanes());
 }
 
 /** The outcomes before a task's latest retries, oldest first. */

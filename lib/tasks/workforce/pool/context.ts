@@ -23,7 +23,7 @@ export interface PoolContext {
   readonly laneLimiter: Limiter;
   readonly plans: PlanStore;
   /** The number of lanes. Creates the plan if the pool is new, with at least this default `drainMs`. */
-  readonly lanes: (leastDrainMs?: number) => Promise<number>;
+  readonly ensureLanes: (leastDrainMs?: number) => Promise<number>;
   readonly checkpoints: CheckpointStore;
   readonly tasks: TaskStore;
   readonly groups: Groups;

@@ -11,7 +11,7 @@ export interface TaskInstrumentation {
   traceContext?(): TraceContext | undefined;
   /** A worker has started. */
   working?(pool: string): void;
-  /** Wraps one call of a handler. `run` rejects unless the try has succeeded: with its error, or with a `ReleaseTask`. */
+  /** Wraps one call of a handler. `run` rejects with the error of a handler that has failed, or with a `ReleaseTask`. */
   around?(pool: string, task: TraceContext & { readonly key: string }, run: () => Promise<unknown>): Promise<unknown>;
   /** A worker has recorded the end of a task. */
   ended?(pool: string, state: 'done' | 'failed' | 'dead'): void;

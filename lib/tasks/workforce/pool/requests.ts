@@ -141,7 +141,7 @@ export async function updateGroupOf(context: PoolContext, task: Placement, cance
     groups.catchUp(group, expiresAt(cluster.clock.now().wall), ++tries === 1 ? cancelled : undefined),
   );
   if (due === undefined) return;
-  await waitForHint(context, doorbell.ring([laneOf(group, await withRetries(context, context.lanes))]));
+  await waitForHint(context, doorbell.ring([laneOf(group, await withRetries(context, context.ensureLanes))]));
 }
 
 /** Reads every task, also those that a throttled batch omits. */

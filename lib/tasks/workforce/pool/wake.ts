@@ -8,7 +8,7 @@ import type { ClusterContext } from '../../cluster/context.js';
 import { Due } from '../store/due.js';
 import type { LanePlan } from '../store/plan.js';
 import type { PlanStore } from '../store/plan-store.js';
-import { laneOf, type WaitingTask } from '../store/task-record.js';
+import { bucketOf, type WaitingTask } from '../store/task-record.js';
 
 /** A submitter or a waiter keeps the workers' addresses for this many polls, unless it finds them outdated. */
 const PLAN_POLLS = 10;
@@ -97,7 +97,7 @@ export function recipientOf(
   const listening = [...(plan.claimants?.workers ?? [])].filter(([, { isReady, wakeAt }]) => isReady && wakeAt);
   const owners = listening.filter(([name]) => name === plan.lanes[lane]?.owner);
   const others = listening.filter((worker) => worker !== owners[0]);
-  const start = others.length > 1 ? laneOf(`>${due.key}`, others.length) : 0;
+  const start = others.length > 1 ? bucketOf(`>${due.key}`, others.length) : 0;
   const route = [...owners, ...others.slice(start), ...others.slice(0, start)];
   const next = [hops, hops + 1].map((step) => route[step % route.length]).find((worker) => worker?.[0] !== sender);
   return next?.[1].wakeAt;

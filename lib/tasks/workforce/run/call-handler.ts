@@ -1,4 +1,4 @@
-/** Calls a task's handler, tells it when to stop, and reports how the call has ended. It decides nothing. */
+/** Calls a task's handler, tells it when to stop, and reports how the call has ended. It previews the outcome only for the hooks. */
 import { firstOf, Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import type { PoolContext } from '../pool/context.js';
 import { ReleaseTask } from '../pool/handler-errors.js';
@@ -117,7 +117,7 @@ class CallLimit {
 
 function endingOf(value: unknown, { timeout, reached }: CallLimit): CallEnding {
   if (timeout !== undefined) return { is: 'timed out', error: timeout };
-  if (value instanceof Finished) return { is: 'finished', value: value.value };
+  if (value instanceof Finished) return { is: 'program completed', value: value.value };
   return reached.isSet ? { is: 'abandoned' } : { is: 'returned', value };
 }
 
@@ -165,7 +165,10 @@ const parentOf = ({ context, claim, returned, isolationOver }: HandlerCall): Par
   isInterrupted: false,
 });
 
-/** Metrics and traces count a try when its call ends. They do not tell one kind of release from another, so no loss matters. */
+/**
+ * Metrics and traces count a try when its call ends, before its transaction is read. They do not tell one kind of release from
+ * another, so no loss matters.
+ */
 function throwUnlessDone({ task }: RunningClaim, facts: TryFacts): void {
   const outcome = outcomeOf(task, facts, undefined);
   if ('error' in outcome) throw outcome.error;

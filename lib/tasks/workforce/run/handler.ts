@@ -10,7 +10,7 @@ export interface Task<Payload = unknown> extends TraceContext {
   readonly payload: Payload;
   /** The payload's JSON as it was submitted, in which large numbers have all their digits. */
   readonly payloadJson: string;
-  /** The number of earlier failed attempts. */
+  /** The number of earlier failed tries. */
   readonly tries: number;
   /**
    * Aborts when the task is cancelled or times out, when a closing worker's grace period ends, or when this worker has lost

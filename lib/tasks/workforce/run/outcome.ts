@@ -1,22 +1,22 @@
-/** Decides the outcome of one try of a task. `call-handler.ts` collects the facts, and `claim.ts` writes the outcome. */
+/** Decides the outcome of one try of a task. `call-handler.ts` collects the facts, and `task-try.ts` writes the outcome. */
 import { nextTryOf, postponedMs } from '../pool/handler-errors.js';
 import type { TaskRecord } from '../store/task-record.js';
 
 /**
  * How the call of a handler has ended.
  *
- * - `finished`: it has run another program, and knows that the program completed without being stopped.
+ * - `program completed`: the handler of `tenure work` or the agent knows that its program has ended without being stopped.
  * - `timed out`, `abandoned`: the worker waits no longer for it, because of `timeoutMs` or because the worker is closing.
  *   A timeout after the handler was told to stop counts as `abandoned`. Either way, the handler may still be running.
  */
 export type CallEnding =
-  | { readonly is: 'returned' | 'finished'; readonly value: unknown }
+  | { readonly is: 'returned' | 'program completed'; readonly value: unknown }
   | { readonly is: 'threw' | 'timed out'; readonly error: unknown }
   | { readonly is: 'abandoned' };
 
 export interface TryFacts {
   readonly ending: CallEnding;
-  /** Whether the task was cancelled or lost before the call ended, or its worker's grace period had ended. */
+  /** Whether the handler had to stop before the call ended: after a cancellation, a lost claim, a timeout or a grace period. */
   readonly hadToStop: boolean;
   /** Whether the handler has read its signal, or has seen that `remainingMs()` is 0. */
   readonly hasReadSignal: boolean;
@@ -32,7 +32,7 @@ export interface TryFacts {
  *
  * - `own block`: its handler was seen to block the event loop until the lease ended.
  * - `unknown block`: code that is not known did so.
- * - `time`: its worker's Lambda invocation was ending.
+ * - `time`: its worker's Lambda invocation was ending. This counts only if the handler does not stop.
  */
 export type LossCause = 'own block' | 'unknown block' | 'time';
 
@@ -68,7 +68,7 @@ export function outcomeOf(task: Tries, facts: TryFacts, loss: Loss | undefined):
     // An error after the order to stop is not the task's fault.
     if (nextTryOf(error) !== 'release') return hadToStop || wasInterrupted ? stopped : outcomeOfFailure(task, error);
     const delayMs = postponedMs(error);
-    // A task must not escape the count by postponing itself whenever it has blocked its worker.
+    // After a block, a postponement counts as a crash if the handler could see the stop, which may be why it postponed.
     const mayHideBlock = mayHaveStopped && loss !== undefined && loss.cause !== 'time';
     return delayMs === undefined || mayHideBlock ? stopped : { do: 'release', delayMs };
   }
@@ -79,7 +79,7 @@ export function outcomeOf(task: Tries, facts: TryFacts, loss: Loss | undefined):
     return outcomeOfFailure(task, new Error('The transaction with `task.fence.complete()` has not committed.'));
   }
 
-  if (ending.is === 'finished' || (ending.is === 'returned' && !mayHaveStopped))
+  if (ending.is === 'program completed' || (ending.is === 'returned' && !mayHaveStopped))
     return { do: 'complete', value: ending.value };
   return stopped;
 }

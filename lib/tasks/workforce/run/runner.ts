@@ -27,7 +27,7 @@ import type { WaitingTask } from '../store/task-record.js';
 import { RunningClaim } from './running-claim.js';
 import { isRunningElsewhere, type Taken, take } from './take.js';
 import { type QueuedTask, TaskQueue, titleOf } from './task-queue.js';
-import { type ClaimOptions, TaskClaim } from './task-try.js';
+import { TaskTry, type TryOptions } from './task-try.js';
 
 /** For how many polls a task is skipped that runs elsewhere, waits for another suspect or has caused an unexpected error. */
 const LONG_SKIP_POLLS = 60;
@@ -36,7 +36,7 @@ const POLLS_AFTER_FAILURE = 10;
 /** Anyone can send datagrams, so a worker acts on at most this many in one poll. */
 const MAX_HINTS_PER_POLL = 200;
 
-export interface RunnerOptions extends Pick<ClaimOptions, 'handler' | 'timeoutMs'> {
+export interface RunnerOptions extends Pick<TryOptions, 'handler' | 'timeoutMs'> {
   readonly concurrency: number;
   readonly wake?: UdpOptions | undefined;
 }
@@ -44,12 +44,12 @@ export interface RunnerOptions extends Pick<ClaimOptions, 'handler' | 'timeoutMs
 export class TaskRunner implements WorkerRole {
   readonly holder: LaneHolder;
   readonly tasks: { wakeAt: string | undefined } = { wakeAt: undefined };
-  /** See {@link ClaimOptions.abandoned}. */
+  /** See {@link TryOptions.abandoned}. */
   readonly abandoned = new Latch();
   readonly #claims = new Set<RunningClaim>();
   /** The tasks that are being claimed or run. */
   readonly #keys = new Set<string>();
-  /** See {@link ClaimOptions.closing}. */
+  /** See {@link TryOptions.closing}. */
   readonly #closing = new Latch();
   /** One listener on the member's signal serves all claims. */
   readonly #left: ReadonlyLatch & { release(): void };
@@ -256,7 +256,7 @@ export class TaskRunner implements WorkerRole {
       const taken = await take(context, me, waiting, (next) => suspects.admit(next, isolationOver));
       if (taken.is !== 'claimed') return taken;
       const running = new RunningClaim(context, me, waiting, taken.task, stalls);
-      const claim = new TaskClaim(context, running, {
+      const taskTry = new TaskTry(context, running, {
         ...this.options,
         abandoned,
         closing: this.#closing,
@@ -264,11 +264,11 @@ export class TaskRunner implements WorkerRole {
         isolationOver,
       });
       this.#claims.add(running);
-      await claim.run().finally(() => {
+      await taskTry.run().finally(() => {
         running.ended.set();
         this.#claims.delete(running);
       });
-      return claim.isReleased ? { is: 'released' } : taken;
+      return taskTry.isLeftOpen ? { is: 'released' } : taken;
     } finally {
       isolationOver.set();
       this.#keys.delete(key);

@@ -71,7 +71,9 @@ export class RunningClaim {
       if (this.session.isLost) this.#loss = this.#stalls.fatalBlock(this, leaseMs, this.#startedAt);
     };
     this.ended.onceSet(stop.onceSet(judge));
-    this.#stalls.watch(firstOf(this.ended, stop));
+    const until = firstOf(this.ended, stop);
+    this.#stalls.watch(until);
+    this.ended.onceSet(() => until.release()); // `stop` may outlive the claim
   }
 
   /** Times the handler's synchronous code, until the returned function is called. */
@@ -120,7 +122,8 @@ export class RunningClaim {
   async #watch(): Promise<void> {
     const { context, task } = this;
     const { clock, pollMs } = context.cluster;
-    const isLost = (found: TaskRecord | undefined) => found?.attempt !== task.attempt || found?.state === 'cancelled';
+    const isTakenOrCancelled = (found: TaskRecord | undefined) =>
+      found?.attempt !== task.attempt || found?.state === 'cancelled';
     for (;;) {
       await sleep(clock, CHECK_POLLS * pollMs, this.ended, this.over, this.#checkNow);
       if (this.ended.isSet || this.over.isSet) return;
@@ -128,8 +131,8 @@ export class RunningClaim {
       // Whoever takes the task over after a consistent read has a higher token than any that was known before it.
       const token = this.#poolToken();
       const check = async () =>
-        (token > this.#token || isLost(await context.tasks.read(task.key, { eventual: true }))) &&
-        isLost(await context.tasks.read(task.key));
+        (token > this.#token || isTakenOrCancelled(await context.tasks.read(task.key, { eventual: true }))) &&
+        isTakenOrCancelled(await context.tasks.read(task.key));
       // The claim lasts as long as the membership, and the write of the outcome reports a permanent failure.
       const hasLost = await untilAnswered(context, this.ended, check, CHECK_POLLS * pollMs).catch(() => undefined);
       if (this.ended.isSet || this.over.isSet) return;

@@ -3,7 +3,7 @@
  * worker.
  */
 
-import { takeoverTerms, withLoss } from '../blame/blame.js';
+import { takeoverDelay, withLoss } from '../blame/blame.js';
 import { mayClaim } from '../lanes/claimants.js';
 import type { WorkerSession } from '../lanes/session.js';
 import type { PoolContext } from '../pool/context.js';
@@ -57,10 +57,10 @@ export async function take(
     const { token } = currentClaimants(me.plan)!;
     if (task !== undefined && task.token > token) return { is: 'later' };
     const now = Math.round(cluster.clock.now().wall);
-    // The token rises whenever a worker is lost without having confirmed its end.
+    // A claim is no loss if the token has not risen since. The token rises whenever a worker ends without confirming that.
     const excuses = task?.worker !== undefined && task.token === token;
     const lost = task?.attempt === undefined || excuses ? undefined : task;
-    const { delayMs = 0, savedMs } = lost ? takeoverTerms(lost, cluster.timings.leaseMs, now, me.plan) : {};
+    const { delayMs = 0, savedMs } = lost ? takeoverDelay(lost, cluster.timings.leaseMs, now, me.plan) : {};
     if (lost !== undefined && mustWait(cluster, lost, delayMs, now)) {
       if (lost.lostAt === undefined) await send(() => tasks.noteLoss(lost, now));
       return { is: 'later' };

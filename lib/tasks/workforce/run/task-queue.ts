@@ -17,7 +17,7 @@ import type { Random } from '../../../base/random.js';
 import type { Assignment } from '../lanes/claimants.js';
 import type { DoorbellState } from '../store/doorbell.js';
 import type { Due, Priority } from '../store/due.js';
-import { type IndexEntry, laneOf, type WaitingTask } from '../store/task-record.js';
+import { bucketOf, type IndexEntry, type WaitingTask } from '../store/task-record.js';
 
 /** The longest interval between queries of a lane, in polls, for its own workers and for the others. */
 const MAX_POLLS = { own: 30, other: 300 };
@@ -214,7 +214,7 @@ export class TaskQueue {
         due,
         group,
         isOwn:
-          share !== undefined && (share.count === 1 || laneOf(`#${group ?? due.key}`, share.count) === share.index),
+          share !== undefined && (share.count === 1 || bucketOf(`#${group ?? due.key}`, share.count) === share.index),
         since: sinceOf(due),
       }));
     const own = found.filter(({ isOwn }) => isOwn);

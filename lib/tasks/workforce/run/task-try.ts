@@ -19,9 +19,9 @@ import { jsonText } from '../store/task-store.js';
 import { callHandler, type HandlerOptions } from './call-handler.js';
 import { outcomeOf, type TryFacts } from './outcome.js';
 import type { RunningClaim } from './running-claim.js';
-import { ClaimReport } from './try-report.js';
+import { TryReport } from './try-report.js';
 
-export interface ClaimOptions extends HandlerOptions {
+export interface TryOptions extends HandlerOptions {
   /** Set when the worker is closing. */
   readonly closing: ReadonlyLatch;
   /** Set when its member has left. */
@@ -31,16 +31,16 @@ export interface ClaimOptions extends HandlerOptions {
 /** An outcome is kept through these failures, because they can be fixed while the worker lives. */
 const mayPass = ({ code }: TenureError): boolean => ['RequestFailed', 'AccessDenied', 'NoCredentials'].includes(code);
 
-export class TaskClaim {
+export class TaskTry {
   readonly #task: TaskRecord;
-  readonly #report: ClaimReport;
+  readonly #report: TryReport;
   /** Aborts the handler's signal. */
   readonly #mustStop = new Latch();
   /** Set when the handler has returned or is abandoned, or will not start. */
   readonly #returned = new Latch();
   /** The lowest token of the next try, if it must be higher than this one's. */
   #token: number | undefined;
-  #isReleased = false;
+  #isLeftOpen = false;
   /** Whether it was running alone when it had to stop. */
   #wasAlone = false;
   /** The task, as the last response showed it. */
@@ -49,15 +49,15 @@ export class TaskClaim {
   constructor(
     private readonly context: PoolContext,
     private readonly claim: RunningClaim,
-    private readonly options: ClaimOptions,
+    private readonly options: TryOptions,
   ) {
     this.#task = claim.task;
-    this.#report = new ClaimReport(context, claim.task);
+    this.#report = new TryReport(context, claim.task);
   }
 
   /** Whether it has left the task open for a later try. */
-  get isReleased(): boolean {
-    return this.#isReleased;
+  get isLeftOpen(): boolean {
+    return this.#isLeftOpen;
   }
 
   /** Runs the handler, then ends, retries or releases the task. */
@@ -210,7 +210,7 @@ export class TaskClaim {
     const attempt = this.#task.attempt!;
     for (let seen = this.#seen; seen?.state === 'open' && isCounted(seen, attempt);) {
       const counted = seen;
-      if (counted.claims <= (counted.attempt === undefined ? 0 : 1)) return; // an earlier release has reset the count
+      if (counted.claims <= (counted.attempt === undefined ? 0 : 1)) return; // a worker of an older version has reset the count
       seen = await this.#send(() => this.context.tasks.excuse(counted, withoutLoss(counted, attempt)));
       if (seen?.losses === counted.losses && seen?.claims === counted.claims) return; // it would be refused again
     }
@@ -223,7 +223,7 @@ export class TaskClaim {
     // Release 0.2 records no group, and an operator needs it to free one that waits for this task.
     const place = group !== undefined && { group, ordered: true };
     const write = { ...next, ...place, due: next.due.distinctFrom(due), token: this.#token };
-    this.#isReleased = true;
+    this.#isLeftOpen = true;
     return this.#send(() => this.context.tasks.release(key, attempt!, write));
   }
 

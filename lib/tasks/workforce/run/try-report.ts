@@ -14,7 +14,7 @@ interface Thrown {
 }
 
 /** A parameter `found` is the task as the response to this claim's write shows it. */
-export class ClaimReport {
+export class TryReport {
   /** For how long the handler has run. */
   durationMs = 0;
 

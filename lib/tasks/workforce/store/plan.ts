@@ -30,8 +30,8 @@ export interface LanePlan extends Takeover {
   /** The term of the assigner that wrote it. */
   readonly term: number;
   /**
-   * For how long a worker may rely on one read of the plan, and so how long it has to drain a revoked lane. Fixed when
-   * the pool is created.
+   * For how long a worker may rely on one read of the plan, and so how long it has to drain a revoked lane. It stores the
+   * option `drainMs`, and is fixed when the pool is created.
    */
   readonly leaseMs: number;
   /** The work table. A task submitted to another table would never run. */
@@ -110,5 +110,5 @@ export const incarnationOf = (worker: string): string => worker.slice(0, worker.
 export const suffixOf = (worker: string): string => /\.([^.]*)$/.exec(worker)?.[1] ?? '';
 
 /** Whether the lane's owner has acknowledged that it has stopped its work, after a revocation or because it has closed. */
-export const isReleased = ({ drain }: Lane, number: number, ack: WorkerAck | undefined): boolean =>
+export const hasOwnerStopped = ({ drain }: Lane, number: number, ack: WorkerAck | undefined): boolean =>
   ack !== undefined && ack.ackedRevision >= (drain ?? STOPPED) && !ack.busyLanes.includes(number);

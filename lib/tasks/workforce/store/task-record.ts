@@ -23,21 +23,21 @@ export interface TaskRecord extends Placement, Policy, TraceContext {
   readonly by: string;
   /** The lowest token that may claim it: that of the last claim, or above that of an abandoned handler. */
   readonly token: number;
-  /** The owner token of the current claim, or of the claim that ended the task. */
+  /** The random id of the current claim, or of the claim that ended the task. */
   readonly attempt?: string | undefined;
   /** The name of the claiming worker. */
   readonly worker?: string | undefined;
   /** The current claim, if any, plus the lost ones that count against the task; see `blame.ts`. */
   readonly claims: number;
-  /** The owner tokens of the latest of those lost claims, separated by spaces. */
+  /** The ids of the latest of those lost claims, separated by spaces. */
   readonly losses?: string | undefined;
-  /** The owner token of a claim whose loss no other task can cause, as when it runs alone. Other texts mean nothing. */
+  /** The id of a claim whose loss no other task can cause, as when it runs alone. Other texts mean nothing. */
   readonly alone?: string | undefined;
   /** When its worker was found to be gone, in epoch ms. */
   readonly lostAt?: number | undefined;
   /** The time that guardians have saved in taking it over, and that it has yet to wait; see `blame.ts`. */
   readonly savedMs?: number | undefined;
-  /** The number of failed attempts. */
+  /** The number of failed tries. */
   readonly tries: number;
   /** JSON. */
   readonly payload: string;
@@ -185,4 +185,8 @@ export function invalidAttribute(task: TaskRecord): [name: string, expected: str
 export const isDismissed = ({ dismissed, by }: TaskRecord): boolean => dismissed === by;
 
 /** Hashes a key or an ordered group to its lane. */
-export const laneOf = (name: string, lanes: number): number => hash('sha256', name, 'buffer').readUInt32BE() % lanes;
+export const laneOf = (name: string, lanes: number): number => bucketOf(name, lanes);
+
+/** Hashes a text to a number below `buckets`. All releases must agree on the result. */
+export const bucketOf = (text: string, buckets: number): number =>
+  hash('sha256', text, 'buffer').readUInt32BE() % buckets;

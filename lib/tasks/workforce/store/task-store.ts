@@ -3,7 +3,9 @@
  *
  *     write                 condition
  *     submit                no such item, or the one that it replaces is unchanged
- *     claim                 open, same `due`, no higher token, and no claim but the one that it takes over
+ *     submitIfFree          no such item, or one that has expired
+ *     claim                 open, same `due` and lane, no higher token, no more `claims` than were read, and no claim
+ *                           but the one that it takes over
  *     release, end          open, and still this claim
  *     progress, noteLoss    open, and still this claim
  *     markAlone             open, still this claim, and not yet marked by it
@@ -111,7 +113,7 @@ const TASK: Attributes = {
   rings: optional(flag),
 };
 
-/** Attributes that no condition depends on. They are not part of any write's condition, so an invalid one is ignored. */
+/** Optional attributes whose shape no write checks. An invalid one is read as absent. */
 const DETAILS: Attributes = {
   priority: optional(integer(1, 3)),
   group: optional(text(1, MAX_KEY_BYTES)),

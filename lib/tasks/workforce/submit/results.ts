@@ -19,9 +19,9 @@ export interface TaskResult<Result = unknown> {
   readonly state: Exclude<TaskState, 'open'>;
   /** The value returned by the handler or passed to `task.fence.complete()`, if the task is `done`. */
   readonly value?: Result;
-  /** Why it is `failed` or `dead`, or why the value of a `done` task could not be stored. */
+  /** Why it is `failed` or `dead`, or why the value of a `done` task could not be stored. A `cancelled` task keeps its last error. */
   readonly error?: string | undefined;
-  /** How often its handler has thrown. */
+  /** The number of its failed tries. */
   readonly tries: number;
 }
 

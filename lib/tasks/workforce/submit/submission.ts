@@ -48,7 +48,7 @@ export interface SubmitOptions extends TraceContext {
   readonly priority?: Priority | undefined;
   /** The minimum delay before the task starts, in ms, up to a year. Default 0. */
   readonly delayMs?: number | undefined;
-  /** The task is `failed` once its handler has thrown this many times: 1 to 100. Default 5. */
+  /** The task is `failed` after this many failed tries, such as errors or timeouts: 1 to 100. Default 5. */
   readonly maxTries?: number | undefined;
   /**
    * The delays between tries. Default: 1, 3, 9 and 27 s, which outlasts an outage of 40 s; or, if `maxTries` is given, 1 s
@@ -388,7 +388,7 @@ async function appendTogether(
 }
 
 export async function inLane(context: PoolContext, { key, group, submission }: ResolvedTask): Promise<Submission> {
-  const lanes = await withRetries(context, context.lanes);
+  const lanes = await withRetries(context, context.ensureLanes);
   return { ...submission, lane: laneOf(submission.ordered ? group : key, lanes) };
 }
 

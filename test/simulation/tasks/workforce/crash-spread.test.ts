@@ -5,7 +5,7 @@
  */
 import { promiseHooks } from 'node:v8';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { takeoverTerms } from '../../../../lib/tasks/workforce/blame/blame.js';
+import { takeoverDelay } from '../../../../lib/tasks/workforce/blame/blame.js';
 import type { TaskRecord } from '../../../../lib/tasks/workforce/store/task-record.js';
 import { PROTECTED, UNPROTECTED } from '../../../support/simulation/tasks/cluster/guardians.js';
 import {
@@ -103,5 +103,5 @@ test.each([
   ['does not hold', 120_000, 0],
 ])('a count of crashes that nobody resets %s a last start after %d ms', (_, ageMs, delayMs) => {
   const task = { key: 'a', by: 'b', claims: 1, maxDeaths: 2, attempt: 'c' } as TaskRecord;
-  expect(takeoverTerms(task, 30_000, ageMs, { retakes: 1, retakenAt: 0 }).delayMs).toBe(delayMs);
+  expect(takeoverDelay(task, 30_000, ageMs, { retakes: 1, retakenAt: 0 }).delayMs).toBe(delayMs);
 });

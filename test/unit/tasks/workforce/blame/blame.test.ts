@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import {
   backoffMs,
   isCounted,
-  isLastTry,
   isSuspect,
+  mayBeLastStart,
   runsApart,
-  takeoverTerms,
+  takeoverDelay,
   verdictOn,
   withLoss,
   withoutLoss,
@@ -33,7 +33,7 @@ test.each([
   [11, AT_FAULT, true, false, true, /10 times\. At least once/],
 ])('start %d of a task with %j', (claims, evidence, last, suspect, apart, verdict) => {
   const task = taskWith({ claims, ...evidence });
-  expect([isLastTry(task), isSuspect(task), runsApart(task)]).toEqual([last, suspect, apart]);
+  expect([mayBeLastStart(task), isSuspect(task), runsApart(task)]).toEqual([last, suspect, apart]);
   expect(verdictOn(task)).toEqual(verdict && expect.stringMatching(verdict));
 });
 
@@ -67,7 +67,7 @@ describe('a takeover', () => {
     ['lets the lost worker report before a verdict', { claims: 10 }, crashing, 3 * LEASE_MS, undefined],
     ['also if the lost start ran alone', { claims: 5, alone: 'current' }, undefined, 3 * LEASE_MS, undefined],
   ])('%s', (_, fields, last, delayMs, savedMs) => {
-    expect(takeoverTerms(taskWith(fields), LEASE_MS, NOW, last)).toEqual({ delayMs, savedMs });
+    expect(takeoverDelay(taskWith(fields), LEASE_MS, NOW, last)).toEqual({ delayMs, savedMs });
   });
 });
 

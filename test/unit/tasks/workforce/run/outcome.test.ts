@@ -18,7 +18,7 @@ const error = new Error('no paper');
 const fatal = new NonRetryableError();
 const later = new RetryAfterError(0);
 const returned = { is: 'returned', value: 7 };
-const finished = { is: 'finished', value: 7 };
+const finished = { is: 'program completed', value: 7 };
 const abandoned = { is: 'abandoned' };
 const timedOut = { is: 'timed out', error };
 const threw = (error) => ({ is: 'threw', error });
