@@ -2,7 +2,7 @@
 import { TenureError } from '../base/errors.js';
 import type { LeaseRecord } from '../lease/record.js';
 import type { LeaseStore } from '../lease/store.js';
-import type { EndWrite, NewTermWrite, OnceRecord, OnceStore, Outcome } from '../recipes/once/store.js';
+import type { EndWrite, NewTermWrite, OnceRecord, OnceStore, Outcome } from '../recipes/once-store.js';
 import type { Table } from '../simulation/election/table.js';
 
 /** Sends one request over a candidate's connection. */

@@ -1,5 +1,5 @@
 /** Terraform's check that a function job's variables fit into Lambda's 4 KB. Lambda measures them as a JSON object. */
-import { expression } from '../../lib/cli/commands/local/print/hcl.js';
+import { expression } from '../../lib/cli/commands/operations/print/hcl.js';
 
 const MAX_BYTES = 4096;
 /** The size of that object without the inputs' values. The suite `templates` compares it with a deployed function's. */

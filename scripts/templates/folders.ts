@@ -1,7 +1,7 @@
 /** The files of a template's folder, including its README. */
 
 import { readFileSync } from 'node:fs';
-import { block, Expression } from '../../lib/cli/commands/local/print/hcl.js';
+import { block, Expression } from '../../lib/cli/commands/operations/print/hcl.js';
 import type { BuiltTemplate, TemplateFormat } from '../../lib/names/templates.js';
 import { inputsOf } from './inputs.js';
 import { type Synthesised, snakeCase } from './synthesis.js';

@@ -1,5 +1,5 @@
 /** Translates CloudFormation's logical ids and intrinsic functions to Terraform's addresses and expressions. */
-import { Expression, expression } from '../../lib/cli/commands/local/print/hcl.js';
+import { Expression, expression } from '../../lib/cli/commands/operations/print/hcl.js';
 import type { Template } from './cloudformation.js';
 import { INPUTS, type Input } from './inputs.js';
 import { Conditional, RESOURCE_TYPES } from './resources.js';

@@ -1,5 +1,5 @@
 /** Writes a template as a module of native Terraform resources. */
-import { block, Expression, expression } from '../../lib/cli/commands/local/print/hcl.js';
+import { block, Expression, expression } from '../../lib/cli/commands/operations/print/hcl.js';
 import type { Resource, Template } from './cloudformation.js';
 import { TOO_LARGE } from './environment-size.js';
 import { type Input, inputsOf } from './inputs.js';

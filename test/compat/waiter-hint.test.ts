@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import * as recipes from '../../lib/recipes/index.js';
-import { turnsUnderFaults } from '../support/simulation/recipes/turn-scenarios.js';
+import { turnsUnderFaults } from '../support/simulation/recipes/queue-scenarios.js';
 import { load } from './builds.js';
 import { buildLastRelease } from './release-table.js';
 

@@ -239,15 +239,15 @@ export const SUITES = {
       ...[
         'scripts/templates/',
         'scripts/build/templates',
-        'lib/cli/commands/local/template/',
-        'lib/cli/commands/local/print/hcl',
+        'lib/cli/commands/operations/template/',
+        'lib/cli/commands/operations/print/hcl',
       ],
       ...['lib/cloud/', 'lambda/', 'clients/python/src/'],
       ...pagesWith('terraform-'),
       ...TESTS_OF_TEMPLATES,
     ],
     steps: onlyAfter(
-      [BUILT_TEMPLATES, 'lib/cli/commands/local/template/', ...TESTS_OF_TEMPLATES],
+      [BUILT_TEMPLATES, 'lib/cli/commands/operations/template/', ...TESTS_OF_TEMPLATES],
       withReport(script('Terraform, SAM and an upgrade on the emulator', 'test/e2e/templates/main.ts')),
     ),
   },

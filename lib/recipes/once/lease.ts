@@ -5,7 +5,7 @@ import { usedFences } from '../../base/used-fences.js';
 import { Fence, type FenceScope } from '../../candidate/fence/fence.js';
 import { type FencedWriteOptions, type TransactItem, writeFenced } from '../../candidate/fence/fenced-write.js';
 import { type HeldPermit, lossOf } from '../grant.js';
-import type { TransactUpdate } from './store.js';
+import type { TransactUpdate } from '../once-store.js';
 
 declare const RESULT: unique symbol;
 

@@ -1,6 +1,6 @@
 /** Decides what a call does about the record that it has read, for the library and for the HTTP API. */
 import { isFree } from '../../candidate/watch/takeover-plan.js';
-import type { OnceRecord } from './store.js';
+import type { OnceRecord } from '../once-store.js';
 
 interface Asker {
   /** The hash of its input. */

@@ -1,6 +1,7 @@
 /** The state of a key, for display. */
+
+import type { OnceRecord } from '../once-store.js';
 import { leaseStateOf } from '../status.js';
-import type { OnceRecord } from './store.js';
 
 /** The last try of a key. It never has the result. */
 export interface OnceStatus {

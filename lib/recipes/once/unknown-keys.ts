@@ -11,10 +11,10 @@ import type { LeaseRecord } from '../../lease/record.js';
 import { KEYED_LOCK_PREFIX, lockPartition } from '../../names/locks.js';
 import { ONCE_INDEX } from '../../names/tables.js';
 import type { RecipeContext } from '../context.js';
+import type { OnceRecord } from '../once-store.js';
 import { oncePart } from '../status.js';
 import { parseOnce } from './dynamodb.js';
 import { type OnceStatus, onceStatusOf } from './status.js';
-import type { OnceRecord } from './store.js';
 
 /** A key and its last try. It is also the JSON form of a row of `tenure once ls`, so its field names are public. */
 export interface OnceKey extends OnceStatus {

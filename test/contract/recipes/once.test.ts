@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { realClock } from '../../../lib/base/clock.js';
 import { SeededRandom } from '../../../lib/base/seeded-random.js';
 import { DynamoOnceStore } from '../../../lib/recipes/once/dynamodb.js';
-import type { OnceStore } from '../../../lib/recipes/once/store.js';
+import type { OnceStore } from '../../../lib/recipes/once-store.js';
 import { oncePart } from '../../../lib/recipes/status.js';
 import { Table } from '../../../lib/simulation/election/table.js';
 import { Scheduler } from '../../../lib/simulation/kernel/scheduler.js';

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { BatchWriteItemCommand, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb';
 import { describe, expect } from 'vitest';
-import { discover } from '../../../lib/cli/commands/local/console-discovery.js';
+import { discover } from '../../../lib/cli/commands/operations/console-discovery.js';
 import { Connection } from '../../../lib/cli/connection.js';
 import { keyOf } from '../../../lib/dynamo/item.js';
 import { DynamoLeaseStore } from '../../../lib/lease/dynamodb.js';

@@ -149,7 +149,7 @@ describe('a release', () => {
     ['lib/cells/etcd/protocol.ts', false],
     ['lib/lease/writes.ts', false],
     ['test/e2e/templates/jobs.ts', true],
-    ['lib/cli/commands/local/template/folder.ts', true],
+    ['lib/cli/commands/operations/template/folder.ts', true],
   ])('after a change to %s runs the suites and five parts; with the templates: %s', (file, hasTemplates) => {
     const others = Object.keys(LONG_PARTS).filter((name) => !PARTS.includes(name));
     expect(leftOut(file)).toEqual([...(hasTemplates ? [] : ['suite:templates']), ...others]);

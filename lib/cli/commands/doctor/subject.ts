@@ -7,7 +7,7 @@ import type { Connection } from '../../connection.js';
 import { usage } from '../../failure.js';
 import { asFlag, parseDurationMs } from '../../option-values.js';
 import { defaultTable, requestedTasksTable } from '../../tables.js';
-import { ROLE_GROUPS } from '../local/print/template.js';
+import { ROLE_GROUPS } from '../operations/print/template.js';
 
 export interface SubjectFlags {
   readonly election?: string;

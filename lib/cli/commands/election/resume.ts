@@ -5,7 +5,7 @@ import { isPaused } from '../../../lease/reasons.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { tableFlags } from '../../output/command-lines.js';
-import { unfinishedFacts } from '../job/job-lines.js';
+import { unfinishedFacts } from '../../output/job-lines.js';
 import { pausedLine } from './leader-state.js';
 import { readElection } from './named-election.js';
 

@@ -7,7 +7,7 @@ import { type JobView, jobViewOf } from '../../../jobs/job-view.js';
 import type { JobRun } from '../../../names/job-run.js';
 import type { CommandCall } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
-import { readJob } from './job-lines.js';
+import { readJob } from '../../output/job-lines.js';
 
 /** @throws Failure if there is no job, because an action would create one under a mistyped name */
 export async function existingJob(call: CommandCall<object>, election: Election): Promise<JobView> {

@@ -9,8 +9,8 @@ import type { CommandCall } from '../../command.js';
 import { EXIT, Failure } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { commandLine, tableFlags } from '../../output/command-lines.js';
+import { unfinishedFacts } from '../../output/job-lines.js';
 import { existingJob, noSuchJob, printOutcome } from './job-command.js';
-import { unfinishedFacts } from './job-lines.js';
 
 interface PauseFlags {
   /** False after `--no-wait`. */

@@ -24,8 +24,8 @@ import { confirmed } from '../../confirm.js';
 import { EXIT, Failure, usage } from '../../failure.js';
 import { parseDurationMs } from '../../option-values.js';
 import { commandLine, tableFlags } from '../../output/command-lines.js';
+import { unfinishedFacts } from '../../output/job-lines.js';
 import { existingJob, printOutcome } from './job-command.js';
-import { unfinishedFacts } from './job-lines.js';
 import { firingsIn, rangeOf } from './job-range.js';
 
 /** By then, a host that keeps the schedule on a server has read the table. */

@@ -8,12 +8,12 @@ import type { CommandCall, ToAction } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT } from '../../failure.js';
 import { tableFlags } from '../../output/command-lines.js';
+import { jobFacts, runTable } from '../../output/job-lines.js';
 import { factLines } from '../../output/style.js';
 import { readCheckpointIfReadable } from '../election/checkpoint-value.js';
 import { removalWithCheckpoint } from '../election/remove.js';
 import { existingJob, printOutcome } from './job-command.js';
 import { dismissFirings } from './job-dismiss.js';
-import { jobFacts, runTable } from './job-lines.js';
 import { pauseJob, resumeJob } from './job-pause.js';
 import { runJob } from './job-run.js';
 

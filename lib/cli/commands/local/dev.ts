@@ -12,8 +12,8 @@ import { EXIT, Failure, usage } from '../../failure.js';
 import { parsePort } from '../../option-values.js';
 import { terminationSignal } from '../../process/termination.js';
 import { defaultTable } from '../../tables.js';
+import { onceIndexFlag } from '../operations/once-index-flag.js';
 import { addWorkFlags, settingsFromFlags, type WorkFlags } from './functions/flags.js';
-import { onceIndexFlag } from './once-index-flag.js';
 
 const DEFAULT_PORT = 8000;
 /** The SDK would prefer a profile to the dummy keys, and would send a stale session token with them. */

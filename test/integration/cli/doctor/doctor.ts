@@ -3,7 +3,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { CreateTableCommand, paginateScan } from '@aws-sdk/client-dynamodb';
 import { test as base, inject } from 'vitest';
 import type { Report } from '../../../../lib/cli/commands/doctor/report.js';
-import { policyOf, statementsOf } from '../../../../lib/cli/commands/local/print/template.js';
+import { policyOf, statementsOf } from '../../../../lib/cli/commands/operations/print/template.js';
 import { createTable } from '../../../../lib/dynamo/table.js';
 import { engineClient } from '../../../../lib/local/engine/engine.js';
 import { TABLES, type TableKind, tableSchema } from '../../../../lib/names/tables.js';

@@ -8,9 +8,9 @@ import type { Scenario } from '../election/directed.js';
 import { must, scenario } from '../tasks/cluster/scenarios.js';
 import { LEASE_MS } from '../tasks/cluster/table.js';
 import { KEYED_SCENARIOS } from './keyed-scenarios.js';
+import { TURN_SCENARIOS, waitUnseen } from './queue-scenarios.js';
 import { onSeeds, underFaults } from './random-runs.js';
 import { OPTIONS, type Process, RecipeSimulation } from './simulation.js';
-import { TURN_SCENARIOS, waitUnseen } from './turn-scenarios.js';
 
 /** Repeatedly acquires a lock and holds it for a while, counting the acquisitions. */
 async function acquireRepeatedly(sim: RecipeSimulation, process: Process, lock: () => Lock<Lease>): Promise<void> {

@@ -1,10 +1,10 @@
 /** The flags of `tenure run` that give it a schedule. Errors name the flags instead of the library's options. */
 import { Option } from 'commander';
-import { isTenureError, show } from '../../../base/errors.js';
-import { calendarOf } from '../../../jobs/calendar.js';
-import type { JobOptions } from '../../../jobs/job-options.js';
-import { usage } from '../../failure.js';
-import { parseCount, parseDurationMs } from '../../option-values.js';
+import { isTenureError, show } from '../../../../base/errors.js';
+import { calendarOf } from '../../../../jobs/calendar.js';
+import type { JobOptions } from '../../../../jobs/job-options.js';
+import { usage } from '../../../failure.js';
+import { parseCount, parseDurationMs } from '../../../option-values.js';
 
 const MAX_DURATION_MS = 366 * 86_400_000;
 

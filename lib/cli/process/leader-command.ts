@@ -4,21 +4,16 @@
  */
 
 import type { Readable } from 'node:stream';
-import { isTenureError } from '../../../base/errors.js';
-import { anySet } from '../../../base/latch.js';
-import type { Leadership } from '../../../candidate/term/leadership.js';
-import type { Election } from '../../../election/election.js';
-import { guardianProcess } from '../../../election/guardian/guardian-process.js';
-import type { LostReason } from '../../../lease/outcome.js';
-import { givenEnvironment } from '../../../local/process/environment.js';
-import {
-  type Deadline,
-  type DeadlineEnforcerClient,
-  deadlineIn,
-  leftUntil,
-} from '../../process/deadline-enforcer-client.js';
-import { type ExitStatus, exitCodeOf, ProcessGroup } from '../../process/process-group.js';
-import type { ShutdownSignal } from '../../process/shutdown-signals.js';
+import { isTenureError } from '../../base/errors.js';
+import { anySet } from '../../base/latch.js';
+import type { Leadership } from '../../candidate/term/leadership.js';
+import type { Election } from '../../election/election.js';
+import { guardianProcess } from '../../election/guardian/guardian-process.js';
+import type { LostReason } from '../../lease/outcome.js';
+import { givenEnvironment } from '../../local/process/environment.js';
+import { type Deadline, type DeadlineEnforcerClient, deadlineIn, leftUntil } from './deadline-enforcer-client.js';
+import { type ExitStatus, exitCodeOf, ProcessGroup } from './process-group.js';
+import type { ShutdownSignal } from './shutdown-signals.js';
 
 export interface LeaderCommandOptions {
   readonly command: readonly string[];

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { judgeLatency } from '../../../lib/cli/commands/doctor/timing-checks.js';
+import { judgeLatency } from '../../../../../lib/cli/commands/doctor/timing-checks.js';
 
 test.each([
   [[9_000], 'passed', undefined],

@@ -4,11 +4,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { advised, advisedForCell, NO_TARGET, withTarget } from '../../../lib/base/advised-command.js';
-import { TenureError } from '../../../lib/base/errors.js';
-import { packageRoot } from '../../../lib/base/package-root.js';
-import { commandLine, targetOf } from '../../../lib/cli/output/command-lines.js';
-import { explainError } from '../../../lib/cli/output/explain-error.js';
+import { advised, advisedForCell, NO_TARGET, withTarget } from '../../../../lib/base/advised-command.js';
+import { TenureError } from '../../../../lib/base/errors.js';
+import { packageRoot } from '../../../../lib/base/package-root.js';
+import { commandLine, targetOf } from '../../../../lib/cli/output/command-lines.js';
+import { explainError } from '../../../../lib/cli/output/explain-error.js';
 
 const FLAGS = { table: 'prod', profile: 'on call', region: 'eu-west-1', endpoint: 'http://127.0.0.1:1' };
 const REST = "--profile 'on call' --region eu-west-1 --endpoint http://127.0.0.1:1";

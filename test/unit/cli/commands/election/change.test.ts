@@ -1,8 +1,8 @@
 /** An operator's request in the history, however the term then ends. */
 import { expect, test } from 'vitest';
-import { OPERATOR_RANK } from '../../../lib/candidate/challenge-rules.js';
-import { changeJson, changeRow, changesOf } from '../../../lib/cli/commands/election/change.js';
-import type { LeadershipEvent } from '../../../lib/serverless/leadership-event.js';
+import { OPERATOR_RANK } from '../../../../../lib/candidate/challenge-rules.js';
+import { changeJson, changeRow, changesOf } from '../../../../../lib/cli/commands/election/change.js';
+import type { LeadershipEvent } from '../../../../../lib/serverless/leadership-event.js';
 
 const detail = { format: 1, election: 'billing', term: 1, beat: 5, at: 0, previous: 'ada' } as const;
 const elected = (reason: string): LeadershipEvent => ({

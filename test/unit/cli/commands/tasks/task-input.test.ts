@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
-import { type InputFlags, readTasks } from '../../../lib/cli/commands/tasks/task-input.js';
+import { type InputFlags, readTasks } from '../../../../../lib/cli/commands/tasks/task-input.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'tenure-tasks-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,7 +1,7 @@
 /** Which signals count as requests to stop, and which as npm's copies. */
 import { EventEmitter } from 'node:events';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { StopRequests } from '../../../lib/cli/process/stop-requests.js';
+import { StopRequests } from '../../../../lib/cli/process/stop-requests.js';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());

@@ -1,10 +1,10 @@
 /** The gauges that `tenure run` serves for its job. They come from the run record, so all hosts show the same. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Attributes } from '../../../base/meter.js';
-import type { Election } from '../../../election/election.js';
-import type { MetricFamily } from '../../../http/server/prometheus.js';
-import { JOB_HEALTHS, type JobView, lastEnded } from '../../../jobs/job-view.js';
-import { readJob } from './job-lines.js';
+import type { Attributes } from '../../../../base/meter.js';
+import type { Election } from '../../../../election/election.js';
+import type { MetricFamily } from '../../../../http/server/prometheus.js';
+import { JOB_HEALTHS, type JobView, lastEnded } from '../../../../jobs/job-view.js';
+import { readJob } from '../../../output/job-lines.js';
 
 /** Scrapes within this time share one read. */
 const FRESH_MS = 1_000;

@@ -7,9 +7,9 @@
  *
  * Every change of `state` changes the lease's version, so a start needs only the lease's own condition.
  */
-import type { CallOptions } from '../../base/call-options.js';
-import type { LeaseRecord } from '../../lease/record.js';
-import type { LeaseStore, TermOwnership, TermSettings } from '../../lease/store.js';
+import type { CallOptions } from '../base/call-options.js';
+import type { LeaseRecord } from '../lease/record.js';
+import type { LeaseStore, TermOwnership, TermSettings } from '../lease/store.js';
 
 export const STATES = ['started', 'done', 'free'] as const;
 

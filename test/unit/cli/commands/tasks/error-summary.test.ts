@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ErrorSummary } from '../../../lib/cli/commands/tasks/error-summary.js';
+import { ErrorSummary } from '../../../../../lib/cli/commands/tasks/error-summary.js';
 
 function summaryOf(output: string): string {
   const summary = new ErrorSummary();

@@ -1,9 +1,9 @@
 /** The log of `tenure run`. It goes to standard error, because standard output belongs to the command. */
-import type { TenureError } from '../../../base/errors.js';
-import type { Election } from '../../../election/election.js';
-import type { CommandCall } from '../../command.js';
-import { explainError } from '../../output/explain-error.js';
-import { repeatFilter } from '../../output/terminal.js';
+import type { TenureError } from '../../../../base/errors.js';
+import type { Election } from '../../../../election/election.js';
+import type { CommandCall } from '../../../command.js';
+import { explainError } from '../../../output/explain-error.js';
+import { repeatFilter } from '../../../output/terminal.js';
 
 export type ReportEvent = (event: string, sentence: string, facts?: object) => void;
 

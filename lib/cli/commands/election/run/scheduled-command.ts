@@ -1,17 +1,17 @@
 /** `tenure run --cron` and `--period`: runs the user's command as a scheduled job. */
-import { realClock } from '../../../base/clock.js';
-import { formatTime } from '../../../base/durations.js';
-import { isTenureError, type TenureError } from '../../../base/errors.js';
-import type { Election } from '../../../election/election.js';
-import { calendarOf } from '../../../jobs/calendar.js';
-import type { JobHandler, JobOptions, SkipReason } from '../../../jobs/job-options.js';
-import { runText, scheduleText } from '../../../jobs/job-view.js';
-import { lostSentence } from '../../../lease/reasons.js';
-import { EXIT } from '../../failure.js';
-import { describeExit, exitCodeOf } from '../../process/process-group.js';
-import { describeSignalToAll } from '../../process/shutdown-signals.js';
-import type { LeaderCommand } from './leader-command.js';
-import type { ReportEvent } from './run-report.js';
+import { realClock } from '../../../../base/clock.js';
+import { formatTime } from '../../../../base/durations.js';
+import { isTenureError, type TenureError } from '../../../../base/errors.js';
+import type { Election } from '../../../../election/election.js';
+import { calendarOf } from '../../../../jobs/calendar.js';
+import type { JobHandler, JobOptions, SkipReason } from '../../../../jobs/job-options.js';
+import { runText, scheduleText } from '../../../../jobs/job-view.js';
+import { lostSentence } from '../../../../lease/reasons.js';
+import { EXIT } from '../../../failure.js';
+import type { LeaderCommand } from '../../../process/leader-command.js';
+import { describeExit, exitCodeOf } from '../../../process/process-group.js';
+import { describeSignalToAll } from '../../../process/shutdown-signals.js';
+import type { ReportEvent } from './report.js';
 
 export interface ScheduledCommand {
   readonly election: Election;

@@ -1,6 +1,6 @@
 /** The names that the work of `tenure dev` may not resolve. The resolver here is a mock. */
 import { expect, test, vi } from 'vitest';
-import { refusingAws } from '../../../lib/cli/commands/local/functions/aws-hosts.js';
+import { refusingAws } from '../../../../../lib/cli/commands/local/functions/aws-hosts.js';
 
 test.each([
   ['sqs.us-east-1.amazonaws.com', true],

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest';
-import { type ZooKeeperFlags, zookeeperOptions } from '../../../lib/cli/commands/cell/zookeeper-options.js';
+import { type ZooKeeperFlags, zookeeperOptions } from '../../../../../lib/cli/commands/cell/zookeeper-options.js';
 
 const folder = mkdtempSync(join(tmpdir(), 'tenure-config-'));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -1,8 +1,8 @@
 /** The log of `tenure dev --work`. */
 import { expect, test } from 'vitest';
-import { ElectionLog, type LogEntry } from '../../../lib/cli/commands/local/functions/log.js';
-import { CRASH_PREFIX } from '../../../lib/serverless/crashes.js';
-import { logLine } from '../../../lib/serverless/telemetry.js';
+import { ElectionLog, type LogEntry } from '../../../../../lib/cli/commands/local/functions/log.js';
+import { CRASH_PREFIX } from '../../../../../lib/serverless/crashes.js';
+import { logLine } from '../../../../../lib/serverless/telemetry.js';
 
 /** A log in which process 7 leads. */
 function logOf(settings: { inspect?: number; watch?: boolean } = {}) {

@@ -1,9 +1,9 @@
 /** The text forms of a scheduled job, shared by `status`, `history`, `ls` and `job`. */
-import { formatDuration, formatTime } from '../../../base/durations.js';
-import { isUnreadable } from '../../../base/errors.js';
-import { plainText } from '../../../base/plain-text.js';
-import type { Election } from '../../../election/election.js';
-import type { JobStatus } from '../../../jobs/job-status.js';
+import { formatDuration, formatTime } from '../../base/durations.js';
+import { isUnreadable } from '../../base/errors.js';
+import { plainText } from '../../base/plain-text.js';
+import type { Election } from '../../election/election.js';
+import type { JobStatus } from '../../jobs/job-status.js';
 import {
   firingsText,
   healthText,
@@ -14,10 +14,10 @@ import {
   stateText,
   unfinishedAdvice,
   unfinishedCountText,
-} from '../../../jobs/job-view.js';
-import type { JobRun } from '../../../names/job-run.js';
-import { asTable, factLines, MAX_COLUMN_CHARS, type Style } from '../../output/style.js';
-import type { Terminal } from '../../output/terminal.js';
+} from '../../jobs/job-view.js';
+import type { JobRun } from '../../names/job-run.js';
+import { asTable, factLines, MAX_COLUMN_CHARS, type Style } from './style.js';
+import type { Terminal } from './terminal.js';
 
 export async function readJob(election: Election): Promise<JobView | undefined> {
   const status = await election.jobStatus();

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { writeFolder } from '../../../lib/cli/commands/local/template/folder.js';
+import { writeFolder } from '../../../../../lib/cli/commands/operations/template/folder.js';
 
 const NEXT = { 'main.tf': 'two\n', 'outputs.tf': 'new\n' };
 

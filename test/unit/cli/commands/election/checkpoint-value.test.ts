@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseTypedValue } from '../../../lib/cli/commands/election/checkpoint-value.js';
+import { parseTypedValue } from '../../../../../lib/cli/commands/election/checkpoint-value.js';
 
 test.each([
   '42',
