@@ -1,7 +1,7 @@
 /** Waits for an idle machine, because other work distorts the figures. */
 import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Part } from './options.js';
+import type { Part } from './parts.js';
 
 const MAX_LOAD_PER_CORE = 0.25;
 const POLL_MS = 5_000;

@@ -2,32 +2,8 @@
 import { parseArgs } from 'node:util';
 import type { EngineName } from '../lib/local/engine/engine.js';
 import { changedSince } from '../test/runner/files.mjs';
+import { PARTS, type Part } from './parts.js';
 import { measuresAny } from './subjects.js';
-
-export const PARTS = [
-  'failover',
-  'guardian',
-  'functions',
-  'requests',
-  'lost-replies',
-  'cpu',
-  'import',
-  'locks',
-  'once',
-  'once-requests',
-  'python',
-  'postgres',
-  'postgres-raise',
-  'forward',
-  'group-commit',
-  'round-trips',
-  'tasks',
-  'workers',
-  'zookeeper',
-  'etcd',
-  'registry',
-] as const;
-export type Part = (typeof PARTS)[number];
 
 export interface Options {
   /** Whether to take small samples. */

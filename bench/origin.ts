@@ -1,6 +1,6 @@
 /** Describes where the tables were measured: the usual machine once, and then only the tables that differ. */
 import { needsIdleMachine } from './idle.js';
-import type { Part } from './options.js';
+import type { Part } from './parts.js';
 import type { Setting } from './setup.js';
 
 export interface MeasuredTable {

@@ -1,5 +1,5 @@
 /** The code that each benchmark measures, so that only those of changed code are run again. */
-import type { Part } from './options.js';
+import type { Part } from './parts.js';
 
 const REQUESTS = ['lib/dynamo/', 'lib/lease/'];
 const ELECTION = [...REQUESTS, 'lib/candidate/', 'lib/jobs/', 'lib/election/'];

@@ -1,7 +1,7 @@
 /** The benchmark saves times and rates only if it measures them on an idle machine. */
 import { expect, test, vi } from 'vitest';
 import { needsIdleMachine, untilIdle } from '../../bench/idle.js';
-import { PARTS } from '../../bench/options.js';
+import { PARTS } from '../../bench/parts.js';
 
 /** Its load moves to the next value with each sleep, and stays at the last. */
 function machineWith(...loads: number[]) {

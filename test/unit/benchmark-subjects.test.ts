@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { PARTS, readOptions } from '../../bench/options.js';
+import { readOptions } from '../../bench/options.js';
+import { PARTS } from '../../bench/parts.js';
 import { filesIn } from '../support/markdown.js';
 
 const partsAfter = (...files: string[]) => readOptions(['--since', 'base'], () => files).only;
