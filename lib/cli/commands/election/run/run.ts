@@ -1,40 +1,31 @@
 /** `tenure run <election> -- command...`: runs a command only while this process leads, or on a schedule. */
 
-import { constants } from 'node:os';
 import { type Command, Option } from 'commander';
-import { realClock } from '../../../../base/clock.js';
-import { formatDuration } from '../../../../base/durations.js';
-import { show } from '../../../../base/errors.js';
-import { DEFAULT_DRAIN_MS } from '../../../../candidate/context.js';
 import type { LeaderStatus } from '../../../../candidate/leader-status.js';
 import { leaseClientConfig } from '../../../../dynamo/client.js';
 import { Election } from '../../../../election/election.js';
-import type { ElectionOptions } from '../../../../election/options.js';
-import { deadHolder, tryTimeoutMs } from '../../../../election/try-run/try-run.js';
-import { isPaused, lostSentence, whyPaused } from '../../../../lease/reasons.js';
-import { MAX_LEASE_MS, type Timings } from '../../../../lease/timing.js';
-import { ORDERS, type Order } from '../../../../names/succession.js';
-import { YIELD_TO, type YieldTo } from '../../../../names/yield-to.js';
+import type { JobOptions } from '../../../../jobs/job-options.js';
+import { isPaused } from '../../../../lease/reasons.js';
+import { ORDERS } from '../../../../names/succession.js';
+import { YIELD_TO } from '../../../../names/yield-to.js';
 import type { CommandCall, ToAction } from '../../../command.js';
-import { EXIT, Failure, usage } from '../../../failure.js';
-import { type MetricsFlags, metricsOption, serveMetrics } from '../../../metrics.js';
-import { parseDurationMs } from '../../../option-values.js';
+import { EXIT, Failure } from '../../../failure.js';
+import { metricsOption, serveMetrics } from '../../../metrics.js';
 import { explainError } from '../../../output/explain-error.js';
 import { DeadlineEnforcerClient } from '../../../process/deadline-enforcer-client.js';
 import { checkCommand, refuseSwallowedFlags } from '../../../process/find-command.js';
 import { LeaderCommand } from '../../../process/leader-command.js';
-import { describeExit, exitCodeOf } from '../../../process/process-group.js';
 import { warnOfLostVariables } from '../../../process/shell-environment.js';
-import { onShutdown } from '../../../process/termination.js';
-import { timingsFromFlags } from '../../../timing-flags.js';
 import { changeLine, stateOf } from '../leader-state.js';
+import { campaign } from './campaign.js';
+import { catchSignals, codeOfSignal, Interruptions } from './interruptions.js';
 import { jobGauges } from './job-metrics.js';
+import { reasonToSkip } from './limits.js';
+import type { PreparedRun } from './prepared-run.js';
 import { errorReporter, type ReportEvent, reporter } from './report.js';
-import { jobOptionsOf, recordTimeoutOf, type ScheduleFlags, scheduleOptions } from './schedule-flags.js';
+import { jobOptionsOf, recordTimeoutOf, scheduleOptions } from './schedule-flags.js';
 import { keepSchedule, runLatestFiring } from './scheduled-command.js';
-
-/** Signals that are forwarded to the command. */
-const FORWARDED_SIGNALS = ['SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const;
+import { type RunFlags, settingsOf } from './settings.js';
 
 export function registerRun(program: Command, toAction: ToAction): void {
   const command = program
@@ -141,7 +132,8 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     throw new Failure('`tenure run` needs process groups, which Windows does not have.');
   const job = jobOptionsOf(options);
   const recordTimeoutMs = recordTimeoutOf(options);
-  const { candidate, graceMs, killMs, once, endsWhenLost, limits } = settingsOf(options);
+  const settings = settingsOf(options);
+  const { candidate, graceMs, killMs, once, limits } = settings;
   refuseSwallowedFlags(command);
   checkCommand(command[0]!);
   warnOfLostVariables(call.warn);
@@ -160,7 +152,6 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
   await using observer = job && connection.election(name);
   await using metrics = await serveMetrics(options, observer && jobGauges(observer));
   if (metrics !== undefined) report('metrics', `serving metrics at ${metrics.url}`, { url: metrics.url });
-  const stopping = new AbortController();
   using cleanups = new DisposableStack();
   const enforcer = new DeadlineEnforcerClient();
   enforcer.start();
@@ -177,80 +168,31 @@ async function run(call: CommandCall<RunFlags>): Promise<number> {
     killMs,
     drainMs: candidate.drainMs,
   });
-  let exitCode: number | undefined;
-  const finish = (code: number | undefined) => {
-    exitCode ??= code;
-    stopping.abort();
-  };
-  /** The exit code after a signal, if the command has given none. A single run is then unfinished. */
-  let codeWhenStopped: number = EXIT.done;
+  const interruptions = new Interruptions();
   const release = catchSignals(leaderCommand, (signal, again) => {
-    const jobStops = job?.finishOnShutdown ? 'stopping once no command runs; a second signal kills it' : 'stopping';
-    const stops = job === undefined ? 'stopping when the next heartbeat is due' : jobStops;
-    report('asked to end', `${signal}: ${again ? 'killing the command' : stops}`);
-    if (again) exitCode = EXIT.bySignal + constants.signals[signal];
-    if (!once) return finish(EXIT.done);
-    codeWhenStopped = EXIT.bySignal + constants.signals[signal];
-    stopping.abort();
+    report('asked to end', `${signal}: ${again ? 'killing the command' : stoppingText(job)}`);
+    interruptions.noteSignal(signal, again);
   });
   cleanups.defer(release);
-  const reportError = errorReporter(call, election, () => finish(EXIT.failed));
+  const reportError = errorReporter(call, election, () => interruptions.noteFailure());
   connection.refusedKeys.onGiveUp((message) => {
-    reporter(call, election)('error', message);
-    finish(EXIT.failed);
+    reportProblem('error', message);
+    interruptions.noteFailure();
   });
-  if (job !== undefined) {
-    const reports = { report, reportError, reportProblem };
-    const scheduled = { election, command: leaderCommand, options: { ...job, signal: stopping.signal }, ...reports };
-    try {
-      if (once) finish(await runLatestFiring(scheduled, recordTimeoutMs));
-      else await keepSchedule(scheduled);
-    } finally {
-      await election.close();
-    }
-    return exitCode ?? codeWhenStopped;
-  }
-  const cancelLimits = enforceLimits(election, limits, candidate, found, (code, reason) => {
-    report('limit', reason);
-    leaderCommand.skipDrain();
-    leaderCommand.forward('SIGTERM');
-    finish(code);
-  });
-  cleanups.defer(cancelLimits);
-  election.on('error', reportError);
-  report('stands', `campaigning for ${name} as ${election.id}`);
-  await election.run(
-    async (leadership) => {
-      const { term } = leadership;
-      report('elected', `elected: term ${term}`, { term });
-      const end = await leaderCommand.run(
-        leadership,
-        (sentence) => report('serves', sentence, { term }),
-        (sentence) => reportProblem('serves', sentence, { term }),
-      );
-      if ('ended' in end) {
-        const code = exitCodeOf(end.ended);
-        report('command ended', `the command ended ${describeExit(end.ended)}; releasing the lease`, {
-          term,
-          exitCode: code,
-        });
-        if (code !== EXIT.done) leadership.internals.noteFailure();
-        await leadership.resign();
-        if (once) finish(code);
-        return;
-      }
-      const how = end.killed ? 'was killed' : 'stopped gracefully';
-      const reason = `${end.lost}: ${lostSentence(end.lost)}`;
-      report('lost', `term ${term} is over (${reason}); the command ${how}`, { term, reason: end.lost });
-      if (once && end.lost === 'closed') finish(end.exitCode);
-      else if (endsWhenLost) finish(EXIT.notLeading);
-    },
-    { signal: stopping.signal },
-  );
-  const dead = exitCode === EXIT.notLeading ? await stillDead(election, found, candidate) : undefined;
-  if (dead !== undefined) report('not elected', dead.why, { takeoverMs: dead.takeoverMs });
-  await election.close();
-  return exitCode ?? codeWhenStopped;
+
+  const prepared: PreparedRun = { election, command: leaderCommand, interruptions, report, reportProblem, reportError };
+  const runByKind = (): Promise<number> => {
+    if (job === undefined) return campaign(prepared, settings, found);
+    return once ? runLatestFiring(prepared, job, recordTimeoutMs) : keepSchedule(prepared, job);
+  };
+  const exitCode = await runByKind();
+  return interruptions.killedBy === undefined ? exitCode : codeOfSignal(interruptions.killedBy);
+}
+
+/** Says when the run will stop after the first signal. */
+function stoppingText(job: JobOptions | undefined): string {
+  if (job === undefined) return 'stopping when the next heartbeat is due';
+  return job.finishOnShutdown ? 'stopping once no command runs; a second signal kills it' : 'stopping';
 }
 
 /**
@@ -275,163 +217,4 @@ async function preflight(
     report('error', `${message} Retrying.`);
     return undefined;
   }
-}
-
-/** Explains a campaign that ended before it could replace a holder that looked dead, and has not renewed since. */
-async function stillDead(
-  election: Election,
-  found: LeaderStatus | undefined,
-  { drift }: Timings,
-): Promise<ReturnType<typeof deadHolder>> {
-  if (found === undefined || stateOf(found) !== 'silent') return undefined;
-  const latest = await election.leader().catch(() => undefined);
-  return latest?.term === found.term && latest.beat === found.beat ? deadHolder(latest, Date.now(), drift) : undefined;
-}
-
-function catchSignals(command: LeaderCommand, onSignal: (signal: NodeJS.Signals, again: boolean) => void): () => void {
-  const release = onShutdown((signal, again) => {
-    onSignal(signal, again);
-    if (again) command.kill();
-  });
-  const forwardSignal = (signal: NodeJS.Signals) => command.forward(signal);
-  for (const signal of FORWARDED_SIGNALS) process.on(signal, forwardSignal);
-  return () => {
-    release();
-    for (const signal of FORWARDED_SIGNALS) process.off(signal, forwardSignal);
-  };
-}
-
-interface RunFlags extends MetricsFlags, ScheduleFlags {
-  readonly id?: string;
-  readonly lease: string;
-  readonly heartbeat?: string;
-  readonly grace?: string;
-  readonly drain?: string;
-  readonly priority: string;
-  readonly yieldTo?: YieldTo;
-  readonly succession?: Order;
-  readonly value?: string;
-  readonly once?: boolean;
-  readonly onLost: 'restart' | 'exit';
-  readonly try?: boolean;
-  readonly wait?: string;
-  readonly apart?: string;
-  readonly quiet?: boolean;
-}
-
-interface RunSettings {
-  readonly candidate: Partial<ElectionOptions> & Timings & { readonly drainMs: number };
-  /** The time from SIGTERM to SIGKILL, and the margin for SIGKILL to take effect. Both end before the lease does. */
-  readonly graceMs: number;
-  readonly killMs: number;
-  /** Whether to exit when the command exits. */
-  readonly once: boolean;
-  readonly endsWhenLost: boolean;
-  readonly limits: RunLimits;
-}
-
-const FLAGS = { leaseMs: '--lease', renewMs: '--heartbeat', stepDownMs: '--grace' };
-
-/** @throws Failure naming the invalid flag */
-function settingsOf(flags: RunFlags): RunSettings {
-  const { id, succession, value, priority, yieldTo } = flags;
-  const duration = (name: 'heartbeat' | 'grace' | 'drain' | 'wait' | 'apart' | 'timeout') => {
-    const text = flags[name];
-    return text === undefined ? undefined : parseDurationMs(`--${name}`, text);
-  };
-  if (!/^\d+$/.test(priority)) throw usage(`--priority must be a non-negative integer, but is ${show(priority)}.`);
-  const renewMs = duration('heartbeat');
-  const grace = duration('grace');
-  const waitMs = duration('wait');
-  // The step-down margin is the time that stopping the command can take.
-  const graceFor = (leaseMs: number) => grace ?? Math.floor(leaseMs * 0.1);
-  const killFor = (leaseMs: number) => Math.max(20, Math.floor(leaseMs * 0.02));
-  const timings = timingsFromFlags(
-    parseDurationMs('--lease', flags.lease),
-    (leaseMs) => ({ leaseMs, renewMs, stepDownMs: graceFor(leaseMs) + killFor(leaseMs) }),
-    FLAGS,
-  );
-  const drainMs = duration('drain') ?? grace ?? Math.max(DEFAULT_DRAIN_MS, graceFor(timings.leaseMs));
-  if (drainMs > MAX_LEASE_MS) throw usage(`--drain must be at most 15m, but is ${show(flags.drain)}.`);
-  const tries = flags.try === true || flags.apart !== undefined;
-  const single = tries || waitMs !== undefined;
-  return {
-    candidate: { id, succession, value, priority: Number(priority), yieldTo, drainMs, ...timings },
-    graceMs: graceFor(timings.leaseMs),
-    killMs: killFor(timings.leaseMs),
-    once: single || flags.once === true,
-    endsWhenLost: single || flags.onLost === 'exit',
-    limits: { tries, apartMs: duration('apart') ?? 0, waitMs, timeoutMs: duration('timeout') },
-  };
-}
-
-/** The flags that end a run although nothing has failed. */
-interface RunLimits {
-  /** `--try`: give up if another candidate leads or wins. */
-  readonly tries: boolean;
-  /** `--apart`: give up if the last term ended within this time. */
-  readonly apartMs: number;
-  /** `--wait`: give up if not elected within this time. */
-  readonly waitMs: number | undefined;
-  /** `--timeout`: the overall limit. */
-  readonly timeoutMs: number | undefined;
-}
-
-/** The reason not to campaign, if there is one. Compares two hosts' clocks, so `apartMs` must exceed their skew. */
-function reasonToSkip(status: LeaderStatus, { tries, apartMs }: RunLimits, now: number): string | undefined {
-  const { holder, term, previous, vacatedAt, reason } = status;
-  if (!tries) return undefined;
-  if (isPaused(status)) return whyPaused(status);
-  if (stateOf(status) === 'led') return `${holder} leads term ${term}`;
-  if (holder !== undefined || vacatedAt === undefined || reason !== 'resigned') return undefined;
-  const agoMs = Math.abs(now - vacatedAt);
-  return agoMs < apartMs
-    ? `${previous} ended term ${term} ${formatDuration(agoMs)} ago, and --apart is ${formatDuration(apartMs)}`
-    : undefined;
-}
-
-/**
- * Ends the run when a limit is reached.
- * @param own the candidate's timings
- * @param found the leader's status before the campaign
- * @param end receives the exit code and the reason
- * @returns a function that cancels the limits
- */
-function enforceLimits(
-  election: Election,
-  { tries, waitMs, timeoutMs }: RunLimits,
-  own: Timings,
-  found: LeaderStatus | undefined,
-  end: (exitCode: number, why: string) => void,
-): () => void {
-  let hasLed = false;
-  let term = found?.term;
-  // A leader that appears unresponsive may be alive, and observing its expiry takes slightly more than one lease.
-  const expiryWaitMs = tryTimeoutMs(Math.max(own.leaseMs, found?.leaseMs ?? 0), own);
-  const campaignLimitMs = waitMs ?? (tries ? expiryWaitMs : undefined);
-  const after = (ms: number | undefined, then: () => void) => (ms === undefined ? () => {} : realClock.after(ms, then));
-  const undo = [
-    election.on('elected', () => {
-      hasLed = true;
-    }),
-    election.on('office', (status) => {
-      const leader = status.holder ?? status.previous;
-      const isLater = term !== undefined && status.term > term;
-      term ??= status.term;
-      if (tries && !hasLed && isLater && leader !== election.id) {
-        end(EXIT.notLeading, `${leader} won term ${status.term} first`);
-      }
-    }),
-    after(
-      campaignLimitMs,
-      () => hasLed || end(EXIT.notLeading, `not elected within ${formatDuration(campaignLimitMs!)}`),
-    ),
-    after(timeoutMs, () => {
-      const [code, what] = hasLed ? [EXIT.commandTimedOut, 'stopping the command'] : [EXIT.notLeading, 'not elected'];
-      end(code, `${what}: --timeout ${formatDuration(timeoutMs!)} has elapsed`);
-    }),
-  ];
-  return () => {
-    for (const cancel of undo) cancel();
-  };
 }

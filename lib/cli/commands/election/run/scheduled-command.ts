@@ -1,27 +1,15 @@
 /** `tenure run --cron` and `--period`: runs the user's command as a scheduled job. */
 import { realClock } from '../../../../base/clock.js';
 import { formatTime } from '../../../../base/durations.js';
-import { isTenureError, type TenureError } from '../../../../base/errors.js';
-import type { Election } from '../../../../election/election.js';
+import { isTenureError } from '../../../../base/errors.js';
 import { calendarOf } from '../../../../jobs/calendar.js';
 import type { JobHandler, JobOptions, SkipReason } from '../../../../jobs/job-options.js';
 import { runText, scheduleText } from '../../../../jobs/job-view.js';
 import { lostSentence } from '../../../../lease/reasons.js';
 import { EXIT } from '../../../failure.js';
-import type { LeaderCommand } from '../../../process/leader-command.js';
 import { describeExit, exitCodeOf } from '../../../process/process-group.js';
 import { describeSignalToAll } from '../../../process/shutdown-signals.js';
-import type { ReportEvent } from './report.js';
-
-export interface ScheduledCommand {
-  readonly election: Election;
-  readonly command: LeaderCommand;
-  readonly options: JobOptions & { readonly signal: AbortSignal };
-  readonly report: ReportEvent;
-  /** Reports even with `--quiet`. */
-  readonly reportProblem: ReportEvent;
-  readonly reportError: (error: TenureError) => void;
-}
+import type { PreparedRun } from './prepared-run.js';
 
 /** Its name and message are recorded as the try's error. */
 class CommandFailed extends Error {
@@ -47,29 +35,57 @@ const SKIPS: Readonly<Record<SkipReason, readonly [why: string, exitCode: number
   late: ['--starting-deadline has passed', EXIT.notLeading],
 };
 
-/** Keeps the schedule until the signal of the options aborts. */
-export async function keepSchedule(scheduled: ScheduledCommand): Promise<void> {
-  const { election, options, report } = scheduled;
-  reportRuns(scheduled);
-  const calendar = calendarOf(options);
-  const nextAt = calendar.nextAfter(Date.now());
-  const sentence = `keeping the schedule ${scheduleText(calendar.schedule)} as ${election.id}${nextText(nextAt)}`;
-  report('schedule', sentence, { nextAt });
-  await election.schedule(jobOf(scheduled), options);
+/**
+ * Keeps the schedule until the run is interrupted.
+ * @returns the exit code
+ */
+export async function keepSchedule(prepared: PreparedRun, options: JobOptions): Promise<number> {
+  const { election, interruptions, report } = prepared;
+  try {
+    reportRuns(prepared);
+    const calendar = calendarOf(options);
+    const nextAt = calendar.nextAfter(Date.now());
+    const sentence = `keeping the schedule ${scheduleText(calendar.schedule)} as ${election.id}${nextText(nextAt)}`;
+    report('schedule', sentence, { nextAt });
+    await election.schedule(jobOf(prepared), { ...options, signal: interruptions.signal });
+  } finally {
+    await election.close();
+  }
+  return interruptions.codeOfFirst ?? EXIT.done;
 }
 
 /**
+ * Runs the latest firing, unless another host has.
  * @param recordTimeoutMs how long the end of a try may remain unrecorded
- * @returns the exit code, or undefined if it was stopped before the command had run
+ * @returns the exit code
  */
 export async function runLatestFiring(
-  scheduled: ScheduledCommand,
+  prepared: PreparedRun,
+  options: JobOptions,
+  recordTimeoutMs: number | undefined,
+): Promise<number> {
+  const { election, interruptions } = prepared;
+  let exitCode: number | undefined;
+  try {
+    const codeOfFiring = await tryLatestFiring(prepared, options, recordTimeoutMs);
+    exitCode = interruptions.codeOfFailure ?? codeOfFiring;
+    interruptions.stop();
+  } finally {
+    await election.close();
+  }
+  return exitCode ?? interruptions.codeOfUnfinished;
+}
+
+/** @returns the exit code, or undefined if it was stopped before the command had run */
+async function tryLatestFiring(
+  prepared: PreparedRun,
+  options: JobOptions,
   recordTimeoutMs: number | undefined,
 ): Promise<number | undefined> {
-  const { election, options, report, reportProblem } = scheduled;
-  reportRuns(scheduled);
+  const { election, interruptions, report, reportProblem } = prepared;
+  reportRuns(prepared);
   const unrecorded = new AbortController();
-  const signal = AbortSignal.any([options.signal, unrecorded.signal]);
+  const signal = AbortSignal.any([interruptions.signal, unrecorded.signal]);
   const giveUpRecording = () => {
     reportProblem('limit', '--record-timeout has elapsed, so other hosts may take this try for a crash');
     unrecorded.abort();
@@ -79,7 +95,7 @@ export async function runLatestFiring(
   let failedWith: number | undefined;
   const job: JobHandler = async (leadership, run) => {
     try {
-      await jobOf(scheduled)(leadership, run);
+      await jobOf(prepared)(leadership, run);
     } catch (error) {
       failedWith = error instanceof CommandFailed ? error.exitCode : EXIT.failed;
       throw error;
@@ -106,7 +122,7 @@ export async function runLatestFiring(
   }
 }
 
-function jobOf({ command, report, reportProblem }: ScheduledCommand): JobHandler {
+function jobOf({ command, report, reportProblem }: PreparedRun): JobHandler {
   return async (leadership, { firing, period, tries }) => {
     const facts = { term: leadership.term, periodAt: period.getTime(), try: tries + 1 };
     report('elected', `elected: term ${facts.term}, for try ${facts.try} of ${formatTime(facts.periodAt)}`, facts);
@@ -125,7 +141,7 @@ function jobOf({ command, report, reportProblem }: ScheduledCommand): JobHandler
   };
 }
 
-function reportRuns({ election, report, reportProblem, reportError }: ScheduledCommand): void {
+function reportRuns({ election, report, reportProblem, reportError }: PreparedRun): void {
   election.on('run', (run) => {
     (run.outcome === 'done' ? report : reportProblem)('run', runText(run) + nextText(run.nextAt), run);
   });
