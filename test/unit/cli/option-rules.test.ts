@@ -1,6 +1,7 @@
 /** Options without effect, on the real program. Only the commands' actions are replaced. */
-import type { Command } from 'commander';
+import { Command } from 'commander';
 import { afterEach, expect, test, vi } from 'vitest';
+import { addRules } from '../../../lib/cli/option-rules.js';
 import { terminal } from '../../../lib/cli/output/terminal.js';
 import { makeProgram } from '../../../lib/cli/program.js';
 
@@ -118,4 +119,11 @@ test.each([
 test.each(['run e', 'work c/p'])('%s --json prints a warning as a JSON event', async (command) => {
   const [line] = await warningsOf(`TENURE_DRIFT=0.1 ${command} --json -- x`);
   expect(JSON.parse(line!)).toMatchObject({ event: 'warning', message: expect.stringContaining('TENURE_DRIFT') });
+});
+
+test.each(['ignored', 'withAny', 'without'])('a rule cannot name an unknown flag in `%s`', (list) => {
+  const command = new Command('tenure').option('--json').command('status').option('--all');
+  const naming = (flag: string) => () => addRules(command, [{ ignored: ['--all'], reason: 'here', [list]: [flag] }]);
+  expect(naming('--every')).toThrow('A rule of `tenure status` names --every, which is not one of its flags.');
+  for (const known of ['--all', '--json', 'TENURE_TERM']) expect(naming(known)).not.toThrow();
 });

@@ -7,6 +7,7 @@ import type { ExportHeader } from '../../../cells/cell/recovery/export-file.js';
 import type { AnyProtocol } from '../../../cells/gateway/protocol.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
+import { addRules, IN_FILE } from '../../option-rules.js';
 import { checkBinaryOutput, PIPE, writeBinaryOutput } from '../../output/binary-output.js';
 import { checkTarget, targetOf, writePrivateFile } from '../../output/private-file.js';
 import { megabytes, withProgress } from '../../output/progress.js';
@@ -46,6 +47,7 @@ export function addExportCommand(cell: Command, toAction: ToAction): void {
         'aws s3 cp shop.tenure "s3://backups/shop-$(date -u +%Y%m%dT%H%M%SZ).tenure"',
     );
   addMomentOptions(command).action(toAction(runExport));
+  addRules(command, [IN_FILE]);
 }
 
 async function runExport(call: ExportCall): Promise<number> {

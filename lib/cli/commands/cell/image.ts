@@ -4,9 +4,10 @@ import type { Command } from 'commander';
 import { show } from '../../../base/errors.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, usage } from '../../failure.js';
+import { addRules, NO_TABLE } from '../../option-rules.js';
 
 export function addImageCommand(cell: Command, toAction: ToAction): void {
-  cell
+  const command = cell
     .command('image <folder>')
     .summary("write a Dockerfile and the programs for a gateway's image")
     .description(
@@ -15,6 +16,7 @@ export function addImageCommand(cell: Command, toAction: ToAction): void {
     )
     .addHelpText('after', '\nExamples:\n  $ tenure cell image gateway && docker build --tag tenure gateway')
     .action(toAction(writeImage));
+  addRules(command, [NO_TABLE]);
 }
 
 async function writeImage({ args, options, print, json }: CommandCall<object>): Promise<number> {

@@ -8,6 +8,7 @@ import { ONCE_INDEX } from '../../../names/tables.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT } from '../../failure.js';
+import { addRules, needs } from '../../option-rules.js';
 import { type RepeatedFlags, targetOf } from '../../output/command-lines.js';
 import { onFirstSignal } from '../../process/termination.js';
 import type { Finding } from './findings.js';
@@ -20,7 +21,7 @@ interface DoctorOptions extends SubjectFlags {
 }
 
 export function registerDoctor(program: Command, toAction: ToAction): void {
-  program
+  const command = program
     .command('doctor')
     .summary('check your table, role and network before production does')
     .description(
@@ -56,6 +57,7 @@ Examples:
   $ tenure doctor --cell shop --json`,
     )
     .action(toAction<DoctorOptions>((call) => doctor(call, program.version()!)));
+  addRules(command, [needs('--pool', '--tasks-table')]);
 }
 
 async function doctor(call: CommandCall<DoctorOptions>, tenure: string): Promise<number> {

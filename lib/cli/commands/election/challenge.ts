@@ -5,6 +5,7 @@ import { formatDuration } from '../../../base/durations.js';
 import type { LeaderStatus } from '../../../candidate/leader-status.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
+import { addRules, needs } from '../../option-rules.js';
 import { parseDurationMs } from '../../option-values.js';
 import { changeLine } from './leader-state.js';
 import { outcomePrinter, pollLeader } from './operator-command.js';
@@ -16,7 +17,7 @@ interface ChallengeOptions {
 }
 
 export function registerChallenge(program: Command, toAction: ToAction): void {
-  program
+  const command = program
     .command('challenge')
     .summary('ask the leader to step down')
     .description(
@@ -29,6 +30,7 @@ export function registerChallenge(program: Command, toAction: ToAction): void {
     .option('--timeout <duration>', "how long to wait (default: the leader's lease plus one heartbeat)")
     .addHelpText('after', `\nExamples:\n  $ tenure challenge billing\n  $ tenure challenge billing --why deploy --wait`)
     .action(toAction<ChallengeOptions>((call) => challenge(call, call.options)));
+  addRules(command, [needs('--wait', '--timeout')]);
 }
 
 /** Sends the challenge and, if requested, waits for the term to end. */

@@ -8,6 +8,7 @@ import { isPlain } from '../../../base/plain-text.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { Connection, type SharedOptions } from '../../connection.js';
 import { EXIT } from '../../failure.js';
+import { addRules, NO_JSON, NO_TABLE } from '../../option-rules.js';
 import { writeOut } from '../../output/terminal.js';
 import { profileNames, useProfile } from '../../profiles.js';
 import { electionNames } from '../election/table-scan.js';
@@ -16,7 +17,7 @@ import { COMPLETION_SCRIPTS } from './completion-scripts.js';
 /** The time limit for fetching names from the table. */
 const LOOKUP_TIMEOUT_MS = 1_500;
 export function registerCompletion(program: Command, toAction: ToAction): void {
-  program
+  const command = program
     .command('completion')
     .summary('print a shell completion script')
     .description(
@@ -39,6 +40,7 @@ Examples:
     .description('Prints suggestions for the completion scripts: `complete -- words...`.')
     .argument('[words...]')
     .action(toAction<object>((call) => complete(program, call)));
+  addRules(command, [NO_TABLE, NO_JSON]);
 }
 
 async function completion({ args }: CommandCall<object>): Promise<number> {

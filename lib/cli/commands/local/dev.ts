@@ -9,6 +9,7 @@ import type { TableKind } from '../../../names/tables.js';
 import { TABLES } from '../../../names/tables.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT, Failure, usage } from '../../failure.js';
+import { addRules, needs, type Rule } from '../../option-rules.js';
 import { parsePort } from '../../option-values.js';
 import { terminationSignal } from '../../process/termination.js';
 import { defaultTable } from '../../tables.js';
@@ -28,6 +29,13 @@ interface DevFlags extends WorkFlags {
   readonly onceIndex?: boolean;
   readonly env?: boolean;
 }
+
+const RULES: readonly Rule[] = [
+  { ignored: ['--endpoint'], reason: 'on this command, which starts its own DynamoDB: use --port', refuse: true },
+  { ignored: ['--profile'], reason: 'on this command, which never contacts AWS' },
+  needs('--work', '--election', '--candidates', '--mode', '--lease', '--timeout', '--guardian'),
+  needs('--work', '--yield-to', '--watch', '--external', '--inspect'),
+];
 
 export function registerDev(program: Command, toAction: ToAction): void {
   const command = program
@@ -65,6 +73,7 @@ export function registerDev(program: Command, toAction: ToAction): void {
         '  $ tenure dev --work work.ts --timeout 30s --guardian',
     )
     .action(toAction<DevFlags>(dev));
+  addRules(command, RULES);
 }
 
 async function dev(call: CommandCall<DevFlags>): Promise<number> {

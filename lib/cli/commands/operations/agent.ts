@@ -2,11 +2,13 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { isUnreadable } from '../../../base/errors.js';
 import { probeTable } from '../../../dynamo/scan.js';
+import { ENVIRONMENT } from '../../../names/environment.js';
 import { isLockName } from '../../../names/locks.js';
 import { mutexKeys } from '../../../recipes/lock-keys.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
 import { type MetricsFlags, metricsOption, serveMetrics } from '../../metrics.js';
+import { addRules, CANDIDATE_SETTINGS, type Rule } from '../../option-rules.js';
 import { parsePort } from '../../option-values.js';
 import { explainError } from '../../output/explain-error.js';
 import { untilTerminated } from '../../process/termination.js';
@@ -24,8 +26,25 @@ interface AgentFlags extends MetricsFlags {
   readonly cluster?: readonly string[];
 }
 
+const RULES: readonly Rule[] = [
+  {
+    ignored: ['--token-file'],
+    withAny: ['--no-token'],
+    reason: 'with --no-token: requests would need no token. Remove one of them',
+    refuse: true,
+  },
+  {
+    ignored: [ENVIRONMENT.elections],
+    without: ['--lock'],
+    when: ({ args }) => args.length === 0,
+    reason: 'on this command: the agent would serve every election. Name the elections as arguments, or unset it',
+    refuse: true,
+  },
+  CANDIDATE_SETTINGS,
+];
+
 export function registerAgent(program: Command, toAction: ToAction): void {
-  program
+  const command = program
     .command('agent')
     .summary('serve the HTTP API for programs in any language')
     .description(
@@ -57,6 +76,7 @@ export function registerAgent(program: Command, toAction: ToAction): void {
       '\nExamples:\n  $ tenure agent billing\n  $ tenure agent --lock orders\n  $ examples/http/lease.sh http://127.0.0.1:7654 billing worker-1 ./charge-invoices.sh',
     )
     .action(toAction(serve));
+  addRules(command, RULES);
 }
 
 const repeated = (name: string, others: readonly string[] = []): readonly string[] => [...others, name];

@@ -9,6 +9,7 @@ import { ONCE_INDEX, TABLES, type TableKind } from '../../../names/tables.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import type { Connection } from '../../connection.js';
 import { EXIT, usage } from '../../failure.js';
+import { addRules, type Rule } from '../../option-rules.js';
 import { onceIndexFlag } from './once-index-flag.js';
 import { registerPrint } from './print/print.js';
 
@@ -31,6 +32,14 @@ interface Ensured {
 /** A new table refuses to enable its backups for some seconds. */
 const BACKUP_TRIES = 30;
 const BACKUP_RETRY_MS = 2_000;
+
+const RULES: readonly Rule[] = [
+  {
+    ignored: ['--stream'],
+    withAny: ['--tasks', '--cells'],
+    reason: 'with --tasks or --cells: those tables have no stream',
+  },
+];
 
 export function registerTable(program: Command, toAction: ToAction): void {
   const table = program
@@ -57,6 +66,7 @@ export function registerTable(program: Command, toAction: ToAction): void {
     );
   creation.action(toAction(create));
   registerPrint(table, toAction);
+  addRules(creation, RULES);
 }
 
 async function create(call: CommandCall<CreateOptions>): Promise<number> {

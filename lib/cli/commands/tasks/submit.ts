@@ -8,6 +8,7 @@ import { JsonText } from '../../../base/json-text.js';
 import type { Priority, SubmitOptions, Submitted } from '../../../tasks/workforce/index.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { EXIT } from '../../failure.js';
+import { addRules, needs, type Rule } from '../../option-rules.js';
 import { parseCount, parseDurationMs } from '../../option-values.js';
 import { shortened } from '../../output/style.js';
 import { ProgressLine } from '../../output/terminal.js';
@@ -43,8 +44,18 @@ type Counts = Record<'read' | 'created' | 'existing' | 'conflicts', number>;
 
 const BATCH_SIZE = 100;
 
+const RULES: readonly Rule[] = [
+  needs('--wait', '--timeout'),
+  {
+    ignored: ['--replace'],
+    without: ['--key', '--key-field'],
+    reason: 'without --key or --key-field: the task would be added beside the one that it should replace',
+    refuse: true,
+  },
+];
+
 export function registerSubmit(program: Command, toAction: ToAction): void {
-  program
+  const command = program
     .command('submit')
     .summary('submit tasks to a pool')
     .description(
@@ -98,6 +109,7 @@ Examples:
   $ list=$(seq 1 100) && printf '%s\\n' "$list" | tenure submit shop/squares --file - --key n --wait --json | jq .value`,
     )
     .action(toAction(submit));
+  addRules(command, RULES);
 }
 
 async function submit(call: CommandCall<SubmitFlags>): Promise<number> {

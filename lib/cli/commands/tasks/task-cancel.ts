@@ -4,6 +4,7 @@ import { show } from '../../../base/errors.js';
 import type { CommandCall, ToAction } from '../../command.js';
 import { confirmed } from '../../confirm.js';
 import { EXIT, Failure, usage } from '../../failure.js';
+import { addRules, type Rule } from '../../option-rules.js';
 import { withProgress } from '../../output/progress.js';
 import { shortened } from '../../output/style.js';
 import { terminationSignal } from '../../process/termination.js';
@@ -16,8 +17,12 @@ interface CancelFlags {
   readonly yes?: boolean;
 }
 
+const RULES: readonly Rule[] = [
+  { ignored: ['--yes'], without: ['--all', '--group'], reason: 'without --all or --group' },
+];
+
 export function registerCancel(task: Command, toAction: ToAction): void {
-  task
+  const command = task
     .command('cancel')
     .summary('cancel a task, or all waiting tasks')
     .description(
@@ -37,6 +42,7 @@ export function registerCancel(task: Command, toAction: ToAction): void {
         '  $ tenure task cancel shop/sums --group account-7 --yes',
     )
     .action(toAction(cancel));
+  addRules(command, RULES);
 }
 
 function cancel(call: CommandCall<CancelFlags>): Promise<number> {

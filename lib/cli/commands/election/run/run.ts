@@ -11,6 +11,7 @@ import { YIELD_TO } from '../../../../names/yield-to.js';
 import type { CommandCall, ToAction } from '../../../command.js';
 import { EXIT, Failure } from '../../../failure.js';
 import { metricsOption, serveMetrics } from '../../../metrics.js';
+import { addRules } from '../../../option-rules.js';
 import { explainError } from '../../../output/explain-error.js';
 import { DeadlineEnforcerClient } from '../../../process/deadline-enforcer-client.js';
 import { checkCommand, refuseSwallowedFlags } from '../../../process/find-command.js';
@@ -23,6 +24,7 @@ import { jobGauges } from './job-metrics.js';
 import { reasonToSkip } from './limits.js';
 import type { PreparedRun } from './prepared-run.js';
 import { errorReporter, type ReportEvent, reporter } from './report.js';
+import { RULES } from './rules.js';
 import { jobOptionsOf, recordTimeoutOf, scheduleOptions } from './schedule-flags.js';
 import { keepSchedule, runLatestFiring } from './scheduled-command.js';
 import { type RunFlags, settingsOf } from './settings.js';
@@ -123,6 +125,7 @@ Examples:
     .action(toAction(run));
   command.optionsGroup('Schedule Options:');
   for (const option of scheduleOptions()) command.addOption(option);
+  addRules(command, RULES);
 }
 
 async function run(call: CommandCall<RunFlags>): Promise<number> {

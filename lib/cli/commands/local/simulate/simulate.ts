@@ -10,6 +10,7 @@ import { inThreads, WORKER } from '../../../../simulation/election/threads.js';
 import { Totals } from '../../../../simulation/election/totals.js';
 import type { CommandCall, ToAction } from '../../../command.js';
 import { EXIT, usage } from '../../../failure.js';
+import { addRules, NO_TABLE } from '../../../option-rules.js';
 import { parseCount, parseDurationMs } from '../../../option-values.js';
 import { timingsFromFlags } from '../../../timing-flags.js';
 import {
@@ -29,7 +30,7 @@ import { runSeedRange } from './run-seeds.js';
 const MAX_SHOWN = 5;
 
 export function registerSimulate(program: Command, toAction: ToAction): void {
-  program
+  const command = program
     .command('simulate')
     .summary('test your timings against simulated faults')
     .description(
@@ -60,6 +61,7 @@ Examples:
   $ tenure simulate --lease 10s --fault none --seeds 100                  # steady-state requests`,
     )
     .action(toAction(simulate));
+  addRules(command, [NO_TABLE]);
 }
 
 async function simulate(call: CommandCall<SimulateFlags>): Promise<number> {

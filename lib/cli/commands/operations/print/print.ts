@@ -4,6 +4,7 @@ import { plainTableName } from '../../../../dynamo/table-name.js';
 import { ONCE_INDEX, TABLES } from '../../../../names/tables.js';
 import type { ToAction } from '../../../command.js';
 import { EXIT, usage } from '../../../failure.js';
+import { addRules, needs, type Rule } from '../../../option-rules.js';
 import { checkTableName, defaultTable } from '../../../tables.js';
 import { onceIndexFlag } from '../once-index-flag.js';
 import { cloudFormationOf, yamlLines } from './cloudformation.js';
@@ -20,8 +21,14 @@ interface PrintOptions {
   readonly electionsTable?: string;
 }
 
+const RULES: readonly Rule<PrintOptions>[] = [
+  { ignored: ['--region', '--endpoint'], reason: 'on this command, which sends no request' },
+  needs('--tasks', '--elections-table'),
+  { ignored: ['--json'], when: ({ options }) => options.format === 'terraform', reason: 'with --format terraform' },
+];
+
 export function registerPrint(table: Command, toAction: ToAction): void {
-  table
+  const command = table
     .command('print')
     .summary('print a table and its IAM policies as CloudFormation or Terraform')
     .description(
@@ -79,6 +86,7 @@ Examples:
         return EXIT.done;
       }),
     );
+  addRules(command, RULES);
 }
 
 function electionsTableOf({ electionsTable }: PrintOptions, tasksTable: string): string {

@@ -19,6 +19,7 @@ import {
 } from '../../../../names/templates.js';
 import type { CommandCall, ToAction } from '../../../command.js';
 import { EXIT, Failure, usage } from '../../../failure.js';
+import { addRules, NO_TABLE } from '../../../option-rules.js';
 import { writeFolder } from './folder.js';
 
 interface TemplateFlags {
@@ -27,7 +28,7 @@ interface TemplateFlags {
 }
 
 export function registerTemplate(program: Command, toAction: ToAction): void {
-  program
+  const command = program
     .command('template')
     .summary('write a Terraform module or a CloudFormation template')
     .description(
@@ -50,6 +51,7 @@ Examples:
   $ tenure template function-job --format cloudformation --out stacks/report`,
     )
     .action(toAction(write));
+  addRules(command, [NO_TABLE]);
 }
 
 async function write({ args: [kind], options, print, json, warn }: CommandCall<TemplateFlags>): Promise<number> {
