@@ -11,7 +11,7 @@ const byClient = new WeakMap<object, Map<string, Promise<number>>>();
  * After a failure, the waiting writes all go at once, so that an outage does not make each wait for the timeouts of the others.
  * @param write receives the version that the write before it has left, if there was one
  */
-export function inTurn<T extends { readonly current: { readonly version: number } | undefined }>(
+export function queueWrite<T extends { readonly current: { readonly version: number } | undefined }>(
   { clock, givenClient, tableName, name }: RecipeContext,
   write: (version: number | undefined) => Promise<T>,
 ): Promise<T> {

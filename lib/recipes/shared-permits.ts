@@ -2,7 +2,7 @@
  * The state that a semaphore's callers in one process share, so that they neither repeat reads nor race each other.
  *
  * If the table is 15 ms away and each hold takes 100 ms, 50 permits admit a burst at about 235 callers a second, and a
- * steady load at about 205. The price is fairness, because a rival usually has to wait for its turn. In a simulation in
+ * steady load at about 205. The price is fairness, because a rival usually has to wait in the queue. In a simulation in
  * which 24 callers of one process kept 12 permits busy with holds of 500 ms, a second process waited for a median of
  * 2.3 s, and at most 2.6 s. Four equally busy processes got between 15 and 48 % of the acquisitions each.
  */

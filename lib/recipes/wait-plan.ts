@@ -4,9 +4,9 @@
 export interface LeaseOutlook {
   /** Zero if the lease is free or has expired. Infinite if only a later read can tell. */
   readonly freeInMs: number;
-  /** For how much longer the lease is left to the waiter whose turn it is. */
+  /** For how much longer the lease is left to the waiter that is first in the queue. */
   readonly graceMs: number;
-  /** Whether it is this waiter's turn. */
+  /** Whether this waiter is first in the queue. */
   readonly isNext?: boolean;
   /** Whether the lease is revoked. An acquisition then waits for the lease to run out. */
   readonly isRevoked?: boolean;

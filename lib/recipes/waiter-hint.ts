@@ -1,6 +1,6 @@
 /**
- * The attribute `waiter` of a lock's record, which names the caller whose turn is next. It is only a hint: it is no part
- * of the version or of another write's condition, and one that cannot be parsed is ignored.
+ * The attribute `waiter` of a lock's record, which names the caller that is first in the queue. It is only a hint: it is
+ * no part of the version or of another write's condition, and one that cannot be parsed is ignored.
  */
 import type { LeaseRecord } from '../lease/record.js';
 
@@ -23,8 +23,8 @@ export const hintTextOf = (record: LeaseRecord | undefined): string | undefined 
   typeof record?.waiter === 'string' ? record.waiter : undefined;
 
 /**
- * An acquisition removes the hint, except in releases before 0.9. So that a dead waiter cannot keep its turn beside
- * those, a hint counts only for its own term, and for one that may have begun while it was in flight.
+ * A hint counts only for its own term, and for one that may have begun while it was in flight. Releases before 0.9 do
+ * not remove the hint when they acquire, so a dead waiter could otherwise keep its place in the queue.
  */
 export function hintOf(record: LeaseRecord | undefined): WaiterHint | undefined {
   const [, rank, term, at, id] = /^(\d+) (\d+) (\d+) (\S+)/.exec(hintTextOf(record) ?? '') ?? [];

@@ -48,7 +48,7 @@ export class StartPacer {
     return this.#pauseMs() > 0;
   }
 
-  async waitForTurn(stop: ReadonlyLatch): Promise<void> {
+  async waitOutPause(stop: ReadonlyLatch): Promise<void> {
     while (this.isPaused && !stop.isSet) await sleep(this.clock, this.#pauseMs(), stop, this.#idle.next);
   }
 

@@ -176,7 +176,7 @@ describe.concurrent('tenure run', () => {
     expect((await ada.ended).code).toBe(code);
   });
 
-  test('a single run that is interrupted before its turn exits with 128 + n', async ({ cli, scene }) => {
+  test('a single run that is interrupted before it is elected exits with 128 + n', async ({ cli, scene }) => {
     await scene.dead({ leaseMs: { N: '600000' } });
     const ben = startCandidate(cli, scene.name, 'ben', shell(WORKER), [...LONG_LEASE, '--wait', '1h']);
     await ben.waitForOutput('campaigning for');

@@ -131,7 +131,7 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
     number: 2500,
     name: 'a later operator does not let an earlier one go first',
     breaks: 'the earlier operator wins',
-    patches: [operator('turnAt !== undefined && mono < turnAt', 'false')],
+    patches: [operator('giveWayUntil !== undefined && mono < giveWayUntil', 'false')],
     by: rule('is not overtaken'),
   },
   {
@@ -166,7 +166,7 @@ export const ONCE_MUTANTS: readonly Mutant[] = [
     number: 2505,
     name: 'a result waits behind reads and starts',
     breaks: 'a result goes first',
-    patches: [at('lib/recipes/once/item.ts')("this.inTurn('leader', send)", "this.inTurn('other', send)")],
+    patches: [at('lib/recipes/once/item.ts')("this.sendLimited('leader', send)", "this.sendLimited('other', send)")],
     by: load('where results go first'),
   },
   {

@@ -144,14 +144,14 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
     name: "a waiter's hint keeps the record's transition",
     breaks: 'invoked the publisher',
     patches: [at('lib/lease/writes.ts')("['transition', ...(waiter ===", '[...(waiter ===')],
-    by: { scenario: 'turns under random faults' },
+    by: { scenario: 'the queue under random faults' },
   },
   {
     number: 1762,
     name: "a waiter's hint changes the version",
     breaks: 'changed the lease',
     patches: [at('lib/lease/writes.ts')('set: { waiter },', 'set: { waiter, beat: INCREMENT },')],
-    by: { scenario: 'turns under random faults' },
+    by: { scenario: 'the queue under random faults' },
   },
   {
     number: 1763,
@@ -170,7 +170,7 @@ export const RECIPE_MUTANTS: readonly Mutant[] = [
   {
     number: 2061,
     name: "an acquisition removes a waiter's hint that it has not seen",
-    breaks: 'keeps its turn',
+    breaks: 'keeps its place in the queue',
     patches: [
       at('lib/lease/writes.ts')("seen.waiter !== undefined || knownHints?.length ? ['waiter'] : []", "['waiter']"),
     ],

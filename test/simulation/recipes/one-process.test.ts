@@ -23,7 +23,7 @@ const KINDS = {
 };
 
 for (const [kind, open] of Object.entries(KINDS)) {
-  test(`50 callers of a ${kind}, each with its own object, take turns in order and do not poll`, async ({ scene }) => {
+  test(`50 callers of a ${kind}, each with its own object, acquire in order and do not poll`, async ({ scene }) => {
     const { options, reads } = await processIn(scene);
     const order: number[] = [];
     await Promise.all(
@@ -33,7 +33,7 @@ for (const [kind, open] of Object.entries(KINDS)) {
     expect(reads() / 50).toBeLessThan(4.1);
   });
 
-  test(`a queued caller of a ${kind} can abort or time out, and the others keep their turns`, async ({ scene }) => {
+  test(`a queued caller of a ${kind} can abort or time out, and the others keep their places`, async ({ scene }) => {
     const { options, reads } = await processIn(scene);
     const held = await open(options).acquire();
     const [before, began] = [reads(), performance.now()];

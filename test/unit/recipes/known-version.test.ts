@@ -25,15 +25,15 @@ function processOf(scene: Scene) {
   };
   const options = { name: LOCK.name, tableName: scene.table.tableName, client: { send } as never };
   const mutex = new Mutex({ ...options, key: LOCK.key, onError: ({ code }) => void errors.push(code) });
-  const turn = (): Promise<number> => mutex.run(({ token }) => token);
-  return { options, mutex, turn, errors, sent: (): string[] => sent.splice(0) };
+  const hold = (): Promise<number> => mutex.run(({ token }) => token);
+  return { options, mutex, hold, errors, sent: (): string[] => sent.splice(0) };
 }
 
-/** A process that has had two consecutive turns, and the token of the second. */
-async function afterTwoTurns(scene: Scene) {
+/** A process that has had two consecutive holds, and the token of the second. */
+async function afterTwoHolds(scene: Scene) {
   const a = processOf(scene);
-  await a.turn();
-  const token = await a.turn();
+  await a.hold();
+  const token = await a.hold();
   a.sent();
   return { ...a, token };
 }
@@ -50,12 +50,12 @@ function itemsOf(scene: Scene) {
 
 const count = (sent: readonly string[], kind: string): number => sent.filter((one) => one === kind).length;
 
-test('a loop reads only in its first two turns, and again after a pause', async ({ scene }) => {
-  const { turn, sent } = processOf(scene);
+test('a loop reads only in its first two holds, and again after a pause', async ({ scene }) => {
+  const { hold, sent } = processOf(scene);
   const reads: number[] = [];
   for (const pauseMs of [0, 0, 0, 700, 800]) {
     await sleep(pauseMs);
-    await turn();
+    await hold();
     reads.push(count(sent(), 'read'));
   }
   expect(reads).toEqual([1, 1, 0, 0, 1]);
@@ -63,21 +63,21 @@ test('a loop reads only in its first two turns, and again after a pause', async 
 
 test('processes that alternate have no write refused', async ({ scene }) => {
   const both = [processOf(scene), processOf(scene)];
-  for (let n = 0; n < 8; n += 1) await both[n % 2]!.turn();
+  for (let n = 0; n < 8; n += 1) await both[n % 2]!.hold();
   expect(both.flatMap(({ sent }) => sent())).not.toContain('refused');
 });
 
-describe('between two turns', () => {
+describe('between two holds', () => {
   test('a rival that has taken it keeps it, and the refusal replaces the read', async ({ scene }) => {
-    const { mutex, sent } = await afterTwoTurns(scene);
+    const { mutex, sent } = await afterTwoHolds(scene);
     await using _held = await processOf(scene).mutex.acquire();
     expect((await mutex.tryAcquire())?.token, 'waits for the rival').toBeUndefined();
     expect(sent()).toEqual(['refused']);
   });
 
-  test("a rival's whole turn costs one refused write, and does not fail a try", async ({ scene }) => {
-    const { mutex, sent } = await afterTwoTurns(scene);
-    const token = await processOf(scene).turn();
+  test("a rival's whole hold costs one refused write, and does not fail a try", async ({ scene }) => {
+    const { mutex, sent } = await afterTwoHolds(scene);
+    const token = await processOf(scene).hold();
     await using lease = await mutex.tryAcquire();
     expect([lease?.token, sent()]).toEqual([token + 1, ['refused', 'write', 'write']]);
   });
@@ -86,7 +86,7 @@ describe('between two turns', () => {
     ['revoked', '1', true],
     ['paused', '2', false],
   ] as const)('a lock that was %s is not taken within its lease', async ([reason, format, expires], { scene }) => {
-    const { mutex, token } = await afterTwoTurns(scene);
+    const { mutex, token } = await afterTwoHolds(scene);
     await itemsOf(scene).change({ term: { N: `${token + 1}` }, reason: { S: reason }, format: { N: format } });
     const stop = new AbortController();
     const work = vi.fn();
@@ -102,33 +102,33 @@ describe('between two turns', () => {
   test.for([[[sk]], [[fenceSk!]], [[sk, fenceSk!]]])(
     'tokens rise after the TTL has deleted %s',
     async ([gone], { scene }) => {
-      const { turn, token, errors } = await afterTwoTurns(scene);
+      const { hold, token, errors } = await afterTwoHolds(scene);
       await sleep(100);
       for (const sort of gone!) await itemsOf(scene).remove(sort);
-      expect(await turn()).toBeGreaterThan(token);
+      expect(await hold()).toBeGreaterThan(token);
       expect(errors).toEqual([]);
     },
   );
 
   test.for([false, true])('a restore is reported, also of the fence: %s', async (withFence, { scene }) => {
-    const { turn, errors } = await afterTwoTurns(scene);
+    const { hold, errors } = await afterTwoHolds(scene);
     const { get, put } = itemsOf(scene);
     const backup = [await get(), ...(withFence ? [await get(fenceSk)] : [])];
-    const token = await turn();
+    const token = await hold();
     for (const item of backup) await put(item);
-    const next = await turn();
+    const next = await hold();
     expect(errors).toContain('TermFell');
     if (!withFence) expect(next).toBeGreaterThan(token);
   });
 
   test('a waiter that has named itself goes next, and its hint is then removed', async ({ scene }) => {
-    const { turn, token } = await afterTwoTurns(scene);
+    const { hold, token } = await afterTwoHolds(scene);
     const { get, change } = itemsOf(scene);
     await change({ waiter: { S: formatHint({ rank: token, term: token, at: Date.now(), id: 'b' }) } });
-    await turn();
-    expect((await get()).waiter, 'keeps its turn').toBeDefined();
+    await hold();
+    expect((await get()).waiter, 'keeps its place in the queue').toBeDefined();
     const from = performance.now();
-    await turn();
+    await hold();
     expect(performance.now() - from).toBeGreaterThan(900);
     expect((await get()).waiter).toBeUndefined();
   });

@@ -124,8 +124,8 @@ class StreamRead {
   }
 
   /**
-   * Reads the shards that are not `closed` in turns, because any of them may have the items.
-   * @param goesOn gets the number of turns since the last earlier record
+   * Reads the shards that are not `closed` in rounds of one page each, because any of them may have the items.
+   * @param goesOn gets the number of rounds since the last earlier record
    */
   async open(closed: readonly ShardReader[], goesOn: (emptyPages: number) => boolean): Promise<void> {
     const { progress } = this;

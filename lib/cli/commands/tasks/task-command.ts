@@ -44,7 +44,7 @@ const GRACE_MS = 5_000;
 const USABLE_SHARE = 0.98;
 /** How long to wait for the pipes to close. A process that left the group can hold them open. */
 const DRAIN_MS = 1_000;
-/** Long enough for one turn of the event loop. */
+/** Long enough for one iteration of the event loop. */
 const EXIT_NOTICE_MS = 5;
 
 export class TaskCommands {

@@ -1,4 +1,4 @@
-/** Scenarios of the hint with which a waiter asks for its turn. */
+/** Scenarios of the hint with which a waiter asks for a place in the queue. */
 import { isDeepStrictEqual } from 'node:util';
 import { sleep } from '../../../../lib/base/clock.js';
 import * as recipes from '../../../../lib/recipes/index.js';
@@ -34,7 +34,7 @@ function watchHints({ table }: RecipeSimulation): { count: number; fault?: strin
 }
 
 /** The processes take their locks from each of the releases in turn. */
-export const turnsUnderFaults = (...releases: Recipes[]): Promise<void> =>
+export const queueUnderFaults = (...releases: Recipes[]): Promise<void> =>
   onSeeds(async (sim) => {
     const { random } = sim;
     const hints = watchHints(sim);
@@ -65,14 +65,14 @@ export const turnsUnderFaults = (...releases: Recipes[]): Promise<void> =>
       }
     });
     served.clear();
-    await sim.until('every process gets a turn', () =>
+    await sim.until('every process gets the lock', () =>
       sim.processes.every((one) => !one.machine.alive || served.has(one)),
     );
     must('waiters have named themselves', hints.count > 0);
   });
 
-export const TURN_SCENARIOS = [
-  scenario('turns under random faults', () => turnsUnderFaults(recipes)),
+export const QUEUE_SCENARIOS = [
+  scenario('the queue under random faults', () => queueUnderFaults(recipes)),
 
   scenario('waiters that come and go fail no write of the holder, and leave no hint', async () => {
     const sim = new RecipeSimulation(1);

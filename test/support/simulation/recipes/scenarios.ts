@@ -8,7 +8,7 @@ import type { Scenario } from '../election/directed.js';
 import { must, scenario } from '../tasks/cluster/scenarios.js';
 import { LEASE_MS } from '../tasks/cluster/table.js';
 import { KEYED_SCENARIOS } from './keyed-scenarios.js';
-import { TURN_SCENARIOS, waitUnseen } from './queue-scenarios.js';
+import { QUEUE_SCENARIOS, waitUnseen } from './queue-scenarios.js';
 import { onSeeds, underFaults } from './random-runs.js';
 import { OPTIONS, type Process, RecipeSimulation } from './simulation.js';
 
@@ -241,5 +241,5 @@ const SCENARIOS = [
 export const RECIPE_SCENARIOS: Readonly<Record<string, Scenario>> = Object.fromEntries([
   ...SCENARIOS,
   ...KEYED_SCENARIOS,
-  ...TURN_SCENARIOS,
+  ...QUEUE_SCENARIOS,
 ]);
