@@ -1,6 +1,6 @@
 /**
- * The attribute `waiter` of a lock's record, which names the caller that is first in the queue. It is only a hint: it is
- * no part of the version or of another write's condition, and one that cannot be parsed is ignored.
+ * The attribute `waiter` of a lock's record, which names the caller that is first in the queue. It is only a hint: it
+ * is no part of the version or of another write's condition, and one that cannot be parsed is ignored.
  */
 import type { LeaseRecord } from '../lease/record.js';
 

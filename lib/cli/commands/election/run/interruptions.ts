@@ -34,7 +34,7 @@ export class Interruptions {
     return first === 'signal' ? EXIT.done : EXIT.failed;
   }
 
-  /** For a single run, only a failure decides at once, because the command may still exit with a code after a signal. */
+  /** For a single run, only a failure decides at once, because after a signal the command may still give a code. */
   get codeOfFailure(): number | undefined {
     return this.#causes.has('failure') ? EXIT.failed : undefined;
   }
