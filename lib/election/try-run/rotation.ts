@@ -21,7 +21,7 @@ import { asTenureError, sendRequest } from '../../candidate/request.js';
 import { isFree } from '../../candidate/watch/takeover-plan.js';
 import type { LeaseRecord } from '../../lease/record.js';
 import { type ScheduledTry, type TryHints, wasOwnTerm, YIELD_MS } from './try-run.js';
-import { type TurnRecord, TurnStore } from './turn-store.js';
+import { type TurnRecord, TurnStore } from './rotation-store.js';
 
 /** For each failing function. Lambda's retries of an invocation may use up two. The healthy function may be gone, so there is a limit. */
 const MAX_WAITS = 4;
