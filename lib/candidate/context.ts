@@ -73,7 +73,7 @@ export interface Context extends LeaseSettings {
   readonly guardian?: { start(): void; keep(write: CrashReleaseWrite): void; forget(): void } | undefined;
   /** Set if datagrams wake the standbys. */
   readonly wake?: object | undefined;
-  readonly datagrams?: { send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void };
+  readonly datagrams?: { send(vacated: Omit<Hint, 'standbyRank'>, to: readonly string[]): void };
   /** The other candidates that listen for wake-up datagrams, in order of succession. */
   readonly standbys: { listening: readonly WakeTarget[]; allListen: boolean };
 }

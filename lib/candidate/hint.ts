@@ -3,8 +3,8 @@
  * it can only cause a request that the table checks (hints are harmless).
  *
  * With `wake`, a candidate publishes a UDP address as `wakeAt` on the roster. After a release, the leader or its
- * guardian sends each standby `tenure-wake <election> <term> <beat> <position>`. The last field, `turn` in the code,
- * staggers the standbys. The first standby acquires without reading (`campaign/fast-path.ts`).
+ * guardian sends each standby `tenure-wake <election> <term> <beat> <standby rank>`. The last field staggers the
+ * standbys. The first standby acquires without reading (`campaign/fast-path.ts`).
  */
 
 import { NAME_PATTERN } from '../base/option-checks.js';
@@ -25,22 +25,25 @@ export interface Announcement extends Version {
 
 export interface Hint extends Announcement {
   readonly election: string;
-  /** The receiver's position among those woken. The first acts at once, and the others a little later. */
-  readonly turn: number;
+  /**
+   * The receiver's position among the standbys that are woken, from 0. The first acts at once, and the others a little
+   * later. It is unrelated to a challenge's `rank`, which is its precedence.
+   */
+  readonly standbyRank: number;
 }
 
 const FORM = new RegExp(
   String.raw`^tenure-wake (${NAME_PATTERN}) (\d{1,15}) (\d{1,15}) (\d{1,4})(?: ([\w-]{1,64}) (\d{1,15}))?$`,
 );
 
-export const hintText = ({ election, term, beat, turn, proof }: Hint): string =>
-  `tenure-wake ${election} ${term} ${beat} ${turn}${proof === undefined ? '' : ` ${proof.secret} ${proof.beat}`}`;
+export const hintText = ({ election, term, beat, standbyRank, proof }: Hint): string =>
+  `tenure-wake ${election} ${term} ${beat} ${standbyRank}${proof === undefined ? '' : ` ${proof.secret} ${proof.beat}`}`;
 
 /** Returns undefined if the text is not a hint. */
 export function parseHint(text: string): Hint | undefined {
-  const [, election, term, beat, turn, secret, lastBeat] = FORM.exec(text) ?? [];
+  const [, election, term, beat, standbyRank, secret, lastBeat] = FORM.exec(text) ?? [];
   if (election === undefined) return undefined;
-  const hint = { election, term: Number(term), beat: Number(beat), turn: Number(turn) };
+  const hint = { election, term: Number(term), beat: Number(beat), standbyRank: Number(standbyRank) };
   return secret === undefined ? hint : { ...hint, proof: { secret, beat: Number(lastBeat) } };
 }
 

@@ -4,7 +4,7 @@
  *
  * A host that sees a try fail elsewhere stores that it is there. Each host that has failed since that one's own last try
  * then waits for a second before it starts a firing, until it has succeeded again. So a host that is alone never waits,
- * and hosts that have all failed take turns.
+ * and hosts that have all failed run in rotation.
  *
  * A second is too short for a clock that is further ahead. So if a host has failed again although it was asked to give
  * way, the wait is long.

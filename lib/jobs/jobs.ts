@@ -123,7 +123,7 @@ export class Jobs {
     });
     const periodAt = plan.periodAt();
     try {
-      const outcome = await this.#queue.inTurn(periodAt, [job.signal, this.admission.closed], (superseded) => {
+      const outcome = await this.#queue.enqueue(periodAt, [job.signal, this.admission.closed], (superseded) => {
         const { stop, finish } = this.admission.start(job.signal);
         this.#current = job;
         return new PeriodicRun(context, requests, candidate, job, plan, stop).run(superseded).finally(() => {

@@ -69,7 +69,7 @@ export class KeptSettings {
     return recorded === undefined ? (own ?? newSchedule(last, calendar, wall)) : undefined;
   }
 
-  /** The schedules that take turns in the record, for a write that replaces the record's with `schedule`. */
+  /** The schedules that alternate in the record, for a write that replaces the record's with `schedule`. */
   rivalsToRecord(last: RunRecord, schedule: RecordedSchedule, wall: number): RunRecord['rivals'] {
     if (last.schedule === undefined) return undefined;
     const settledUntil = Math.min(last.periodAt, wall);

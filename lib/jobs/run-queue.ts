@@ -15,7 +15,7 @@ export class RunQueue {
    * @param stops end the wait
    * @param call is told when a call for a later period is waiting
    */
-  async inTurn<T>(
+  async enqueue<T>(
     periodAt: number,
     stops: readonly (ReadonlyLatch | AbortSignal | undefined)[],
     call: (superseded: ReadonlyLatch) => Promise<T>,

@@ -31,7 +31,7 @@ export interface RecordedSchedule extends JobSchedule {
   readonly since: number;
 }
 
-/** A schedule that has taken turns with another in the record. */
+/** A schedule that has alternated with another in the record. */
 export interface RivalSchedule {
   readonly schedule: RecordedSchedule;
   /** When a host with this schedule was last known to be running. */

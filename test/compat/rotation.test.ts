@@ -50,7 +50,7 @@ async function hang(table: TestTable, build: typeof CURRENT, name: string): Prom
 }
 
 /** A table in which the retry of function `a` has kept `b` out, and failed. */
-async function tableWithTurn(build = CURRENT): Promise<TestTable> {
+async function tableWithRotation(build = CURRENT): Promise<TestTable> {
   const table = await freshTable();
   const failFirstRun = await hang(table, build, 'a');
   await failFirstRun();
@@ -60,9 +60,11 @@ async function tableWithTurn(build = CURRENT): Promise<TestTable> {
   return table;
 }
 
-test('both releases record a turn in the same way', async () => {
-  const turns = [await tableWithTurn(CURRENT), await tableWithTurn(RELEASED)].map((table) => table.item(NAME, 'wait'));
-  const [ours, theirs] = await Promise.all(turns);
+test('both releases record a rotation in the same way', async () => {
+  const rotations = [await tableWithRotation(CURRENT), await tableWithRotation(RELEASED)].map((table) =>
+    table.item(NAME, 'wait'),
+  );
+  const [ours, theirs] = await Promise.all(rotations);
   expect(ours).toMatchObject({ term: { N: '2' }, waits: { N: '0' }, failing: theirs!.failing });
   expect(Object.keys(ours!).sort()).toEqual(Object.keys(theirs!).sort());
 });
@@ -79,15 +81,15 @@ test.each([
 });
 
 test('an item `turn` stops no run', async () => {
-  const table = await tableWithTurn();
-  const { pk, sk, ...turn } = (await table.item(NAME, 'wait'))!;
-  await table.put(NAME, turn, 'turn');
+  const table = await tableWithRotation();
+  const { pk, sk, ...rotation } = (await table.item(NAME, 'wait'))!;
+  await table.put(NAME, rotation, 'turn');
   await table.client.send(new DeleteItemCommand({ TableName: table.tableName, Key: { pk: pk!, sk: sk! } }));
   expect(await invoke(table, CURRENT, 'a')).toBe('ran');
 });
 
-test('both releases list the election once, and a turn that outlives its record stops no run', async () => {
-  const table = await tableWithTurn();
+test('both releases list the election once, and a rotation record that outlives its record stops no run', async () => {
+  const table = await tableWithRotation();
   const { client, tableName, endpoint } = table;
   const expectListed = async (expected: readonly object[]) => {
     const ls = [release.cli, 'ls', '--json', '--table', tableName];

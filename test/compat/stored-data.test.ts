@@ -178,7 +178,7 @@ describe('before a takeover', () => {
     }
   });
 
-  test.concurrent('a waiter that release 0.9 named keeps its turn against a later one', async () => {
+  test.concurrent('a waiter that release 0.9 named keeps its place in the queue against a later one', async () => {
     // A process remembers since when it has seen a lease. Another owner token keeps that from shortening later waits.
     const current = await deploymentOf(BUILD, 'hinted');
     const dumps: TableDump[] = readSnapshot(commitOf('0.9'), 'tables');

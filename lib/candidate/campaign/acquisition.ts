@@ -48,7 +48,7 @@ export interface CampaignConditions {
   readonly hasSeniority?: boolean | undefined;
   /**
    * Asked after each read that has not won. Such callers often start together, so each waits a random delay before it
-   * writes. Default: the candidate is a standby, which waits for its turn.
+   * writes. Default: the candidate is a standby, which waits for the lease.
    */
   readonly givesUp?: ((seen: Observation, hasChallenged: boolean) => boolean) | undefined;
   /** Whether it waits a random delay before it writes, although it never gives up. */

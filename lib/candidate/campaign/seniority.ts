@@ -11,7 +11,7 @@ import { formatWaiter, LONG_TERM_MS, lastedMs, waiterSince } from '../watch/prec
 const FAILURES = { inARow: 2, shorterThanMs: 300_000 };
 /**
  * It also does so after this many terms of any kind, because a broken host may resign, or be told to shut down. Healthy
- * hosts that take turns look the same, so it does that only in one of as many terms.
+ * hosts that alternate look the same, so it does that only in one of as many terms.
  */
 const TERMS_IN_A_ROW = 5;
 /** A write is repeated if it has failed, or if a standby that has waited for less time has come first. */

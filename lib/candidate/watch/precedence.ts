@@ -1,7 +1,7 @@
 /**
  * Decides which standbys go first while terms keep failing.
  *
- * The standby nearest to the table wins every race, so hosts whose work always fails could take turns for ever. They
+ * The standby nearest to the table wins every race, so hosts whose work always fails could alternate for ever. They
  * cannot be asked to give way, because a restarted process does not know that it has failed. So the standby that is kept
  * out speaks up: it stores since which term it has been waiting, in the record's `waiter`. When the current term ends,
  * each standby that has waited for less time gives it a head start. That depends on no clock.

@@ -51,8 +51,8 @@ export function planTakeover(
   if (record?.successor === me.id) return { do: 'contend', delayMs: 0 };
   const before = record === undefined ? 0 : (me.position ?? Math.max(0, record.priority - me.priority));
   const jitterMs = me.isStandby ? 0 : unit * JITTER_MS;
-  const turnMs = before === 0 ? 0 : Math.min(MAX_STAGGER_STEPS, before) * me.staggerMs + (me.lagMs ?? 0);
-  return { do: 'contend', delayMs: turnMs + jitterMs };
+  const staggerMs = before === 0 ? 0 : Math.min(MAX_STAGGER_STEPS, before) * me.staggerMs + (me.lagMs ?? 0);
+  return { do: 'contend', delayMs: staggerMs + jitterMs };
 }
 
 /**

@@ -40,7 +40,7 @@ export interface CellListener<Event> {
 
 export interface WriteOptions {
   /**
-   * Commands of one flow are applied in call order, and flows take turns when the log is busy. Any value that identifies
+   * Commands of one flow are applied in call order, and flows are served round-robin when the log is busy. Any value that identifies
    * a client. Default: the session.
    */
   readonly flow?: unknown;

@@ -1,7 +1,7 @@
 /**
  * Limits the rate of failed logins, for each user at an address and for each address.
  *
- * Many clients share an address behind a load balancer, and often a user too. So a login over the limit waits its turn
+ * Many clients share an address behind a load balancer, and often a user too. So a login over the limit waits in a queue
  * instead of being refused, and a successful one costs nothing. Only a flood gets logins refused.
  *
  * Clients that retry an old password must not fill the queue. Where the server sees the password, a wrong one counts only

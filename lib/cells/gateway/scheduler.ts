@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../../base/clock.js';
 
-/** How long connections are served before the event loop gets a turn. A write takes several turns, on as little as a quarter of a CPU. */
+/** The length of a time slice, after which the event loop runs. A write spans several of them, on as little as a quarter of a CPU. */
 const BUDGET_MS = 4;
 /** How long one connection is served before the next. */
 const QUANTUM_MS = 1;
@@ -28,9 +28,9 @@ export class Scheduler {
   readonly #busy = new Set<Runnable>();
   /** How far a runnable has overrun its quanta. It sits out that many rounds. */
   readonly #debtMs = new WeakMap<Runnable, number>();
-  /** The time used in this turn of the event loop. */
+  /** The time used in this time slice. */
   #spentMs = 0;
-  #isTurnDue = false;
+  #isTimeSliceDue = false;
   #isRunning = false;
 
   /** @param report receives what a step throws */
@@ -45,18 +45,18 @@ export class Scheduler {
     const isFree = !this.#isRunning && this.#spentMs < BUDGET_MS && this.#express.size + this.#busy.size === 0;
     (!isFree && runnable.isLight ? this.#express : this.#busy).add(runnable);
     if (isFree) this.#serveAll(this.#busy, BUDGET_MS);
-    this.#planTurn();
+    this.#planTimeSlice();
   }
 
-  #planTurn(): void {
-    if (this.#isTurnDue) return;
-    this.#isTurnDue = true;
+  #planTimeSlice(): void {
+    if (this.#isTimeSliceDue) return;
+    this.#isTimeSliceDue = true;
     setImmediate(() => {
-      this.#isTurnDue = false;
+      this.#isTimeSliceDue = false;
       this.#spentMs = 0;
       if (this.#express.size + this.#busy.size === 0) return;
-      this.#planTurn();
-      // Each queue gets a part of every turn, so neither can starve the other.
+      this.#planTimeSlice();
+      // Each queue gets a part of every time slice, so neither can starve the other.
       this.#serveAll(this.#express, BUDGET_MS / 2);
       this.#serveAll(this.#busy, Math.max(BUDGET_MS, this.#spentMs + QUANTUM_MS));
       this.#serveAll(this.#express, BUDGET_MS);

@@ -1,5 +1,5 @@
 /**
- * The turn record in DynamoDB. It is one item in the election's partition, so a candidate's permissions cover it. An
+ * The rotation record in DynamoDB. It is one item in the election's partition, so a candidate's permissions cover it. An
  * item `turn`, which release 0.6 may have left there, is ignored.
  */
 import { GetItemCommand } from '@aws-sdk/client-dynamodb';
@@ -14,7 +14,7 @@ import { type Sender, sendCommand } from '../../dynamo/send.js';
 import { partitionKey } from '../../lease/key.js';
 
 /** Recent retries that have kept another function out. */
-export interface TurnRecord {
+export interface RotationRecord {
   /** The keys of the functions that were retrying. */
   readonly failing: readonly string[];
   /** The term of the last retry. */
@@ -25,11 +25,11 @@ export interface TurnRecord {
   readonly waits: number;
 }
 
-type StoredTurn = Omit<TurnRecord, 'failing'> & { readonly failing: string };
+type StoredRotation = Omit<RotationRecord, 'failing'> & { readonly failing: string };
 
 const FORMAT = 1;
 
-const TURN: Attributes = {
+const ROTATION: Attributes = {
   format: required(integer(1, FORMAT)),
   failing: required(text(1, 1_024)),
   term: required(integer(1)),
@@ -37,7 +37,7 @@ const TURN: Attributes = {
   waits: required(integer(0)),
 };
 
-export class TurnStore {
+export class RotationStore {
   readonly #key: Item;
   readonly #title: string;
 
@@ -47,19 +47,19 @@ export class TurnStore {
     election: string,
   ) {
     this.#key = keyOf({ pk: partitionKey(election) }, 'wait');
-    this.#title = `turn record of election ${show(election)}`;
+    this.#title = `rotation record of election ${show(election)}`;
   }
 
-  async read(options: CallOptions): Promise<TurnRecord | undefined> {
+  async read(options: CallOptions): Promise<RotationRecord | undefined> {
     const command = new GetItemCommand({ TableName: this.tableName, Key: this.#key, ConsistentRead: true });
     const { Item } = await this.#classified(sendCommand(this.client, command, options));
     if (Item === undefined) return undefined;
-    const { failing, term, lateMs, waits } = parse(this.#title, TURN, Item) as StoredTurn;
+    const { failing, term, lateMs, waits } = parse(this.#title, ROTATION, Item) as StoredRotation;
     return { failing: failing.split(','), term, lateMs, waits };
   }
 
-  /** The last write wins, which at worst delays a turn. Returns false if the item has a newer format. */
-  async write({ failing, term, lateMs, waits }: TurnRecord, options: CallOptions): Promise<boolean> {
+  /** The last write wins, which at worst delays the rotation. Returns false if the item has a newer format. */
+  async write({ failing, term, lateMs, waits }: RotationRecord, options: CallOptions): Promise<boolean> {
     const update = {
       when: [either(absent('format'), atMost('format', FORMAT))],
       set: { format: FORMAT, failing: failing.join(','), term, lateMs, waits },

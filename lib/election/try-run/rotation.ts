@@ -1,10 +1,10 @@
 /**
- * Gives a function its turn when others, whose triggers come earlier, keep failing. A run that follows a failed one is a
- * retry, and says so in its owner token. A function that a retry keeps out records how late it came. If the retry fails
- * too, its function waits that long in its next invocations, and runs only if nobody else has taken the lease by then.
- * A lone function keeps nobody out, and so never waits.
+ * Rotates the work among scheduled functions, so that one gets to run when others, whose triggers come earlier, keep
+ * failing. A run that follows a failed one is a retry, and says so in its owner token. A function that a retry keeps out
+ * records how late it came. If the retry fails too, its function waits that long in its next invocations, and runs only
+ * if nobody else has taken the lease by then. A lone function keeps nobody out, and so never waits.
  *
- * Scheduled functions take turns after a failure, so they must recognise their own earlier terms. A scheduled run, also
+ * A function must recognise its own earlier terms, because a failure starts the rotation. A scheduled run, also
  * one of `leaderOnly()`, therefore puts a hash of its function's account, Region and name in the owner token
  * (`campaign/owner-token.ts`). The token stays in the record after the term, so the function recognises its own
  * reservation even under a new id. A run that succeeds leaves a reservation, so a term that ended without one has
@@ -20,8 +20,8 @@ import type { Context } from '../../candidate/context.js';
 import { asTenureError, sendRequest } from '../../candidate/request.js';
 import { isFree } from '../../candidate/watch/takeover-plan.js';
 import type { LeaseRecord } from '../../lease/record.js';
+import { type RotationRecord, RotationStore } from './rotation-store.js';
 import { type ScheduledTry, type TryHints, wasOwnTerm, YIELD_MS } from './try-run.js';
-import { type TurnRecord, TurnStore } from './rotation-store.js';
 
 /** For each failing function. Lambda's retries of an invocation may use up two. The healthy function may be gone, so there is a limit. */
 const MAX_WAITS = 4;
@@ -32,22 +32,22 @@ interface Retry {
   readonly suffix: string;
 }
 
-export class Turns {
+export class Rotation {
   readonly #functionKey: string;
 
   private constructor(
     private readonly context: Context,
-    private readonly store: TurnStore,
+    private readonly store: RotationStore,
     private readonly scheduled: ScheduledTry,
   ) {
     this.#functionKey = scheduled.functionKey ?? hash('sha256', context.id).slice(0, 8);
   }
 
   /** Returns undefined unless the try is a scheduled run whose trigger the other functions receive too. */
-  static of(context: Context, { scheduled, reservedMs }: TryHints): Turns | undefined {
+  static of(context: Context, { scheduled, reservedMs }: TryHints): Rotation | undefined {
     const { clientHandle, tableName, election } = context;
     if (scheduled === undefined || !reservedMs || clientHandle === undefined) return undefined;
-    return new Turns(context, new TurnStore(clientHandle.client, tableName, election), scheduled);
+    return new Rotation(context, new RotationStore(clientHandle.client, tableName, election), scheduled);
   }
 
   /** Called by a try that is about to campaign for this record. Returns undefined if its run would be no retry. */
@@ -57,15 +57,16 @@ export class Turns {
     const hasFailed = record.successor === undefined;
     if (!hasFailed && wasOwnTerm(record, { id: context.id, reservedMs: undefined, scheduled })) return undefined;
     const retry = { waitMs: 0, suffix: retrySuffix(this.#functionKey) };
-    const turn = await this.#readCurrent(record);
-    if (!turn?.failing.includes(this.#functionKey)) return hasFailed ? retry : undefined;
-    // The function whose turn it was has failed too.
-    if (hasFailed && !turn.failing.includes(labelOf(record.attempt) ?? '')) return retry;
+    const rotation = await this.#readCurrent(record);
+    if (!rotation?.failing.includes(this.#functionKey)) return hasFailed ? retry : undefined;
+    // The function that was next in the rotation has failed too.
+    if (hasFailed && !rotation.failing.includes(labelOf(record.attempt) ?? '')) return retry;
     // A wait that is not counted could repeat for ever.
-    const isCounted = turn.waits < limitOf(turn) && (await this.#write({ ...turn, waits: turn.waits + 1 }));
+    const isCounted =
+      rotation.waits < limitOf(rotation) && (await this.#write({ ...rotation, waits: rotation.waits + 1 }));
     if (!isCounted) return retry;
     // `lateMs` counts from the start of the retry, which may have yielded first. The other may have to watch an expiry.
-    const waitMs = scheduled.maxYieldMs + turn.lateMs + (isFree(record) ? 0 : record.leaseMs);
+    const waitMs = scheduled.maxYieldMs + rotation.lateMs + (isFree(record) ? 0 : record.leaseMs);
     return { waitMs, suffix: delayedRetrySuffix(this.#functionKey) };
   }
 
@@ -91,10 +92,10 @@ export class Turns {
     // A retry that has replaced a dead holder has watched its lease expire first.
     const startedAt = record.acquiredAt - (record.reason === 'expired' ? record.leaseMs : 0);
     const lateMs = Math.ceil(Math.max(0, this.context.clock.now().wall - startedAt)) + YIELD_MS;
-    const turn = await this.#readCurrent(record);
-    if (turn?.term === record.term) return;
+    const rotation = await this.#readCurrent(record);
+    if (rotation?.term === record.term) return;
     // This function is never on the list that it writes, so somebody always tries at once.
-    const earlier = turn?.failing.includes(this.#functionKey) ? undefined : turn;
+    const earlier = rotation?.failing.includes(this.#functionKey) ? undefined : rotation;
     await this.#write({
       failing: [...new Set([...(earlier?.failing ?? []), holder])],
       term: record.term,
@@ -103,17 +104,19 @@ export class Turns {
     });
   }
 
-  /** Returns the turn unless it is more than a few terms old. */
-  async #readCurrent({ term }: LeaseRecord): Promise<TurnRecord | undefined> {
-    const turn = await this.#request('readRun', (options) => this.store.read(options));
-    return turn !== undefined && term >= turn.term && term <= turn.term + limitOf(turn) ? turn : undefined;
+  /** Returns the rotation record unless it is more than a few terms old. */
+  async #readCurrent({ term }: LeaseRecord): Promise<RotationRecord | undefined> {
+    const rotation = await this.#request('readRun', (options) => this.store.read(options));
+    return rotation !== undefined && term >= rotation.term && term <= rotation.term + limitOf(rotation)
+      ? rotation
+      : undefined;
   }
 
-  async #write(turn: TurnRecord): Promise<boolean> {
-    return (await this.#request('recordRun', (options) => this.store.write(turn, options))) ?? false;
+  async #write(rotation: RotationRecord): Promise<boolean> {
+    return (await this.#request('recordRun', (options) => this.store.write(rotation, options))) ?? false;
   }
 
-  /** A failure is only emitted, because turns must never stop a run. */
+  /** A failure is only emitted, because the rotation must never stop a run. */
   async #request<T>(
     operation: 'readRun' | 'recordRun',
     send: (options: CallOptions) => Promise<T>,
@@ -122,11 +125,11 @@ export class Turns {
     try {
       return await sendRequest(this.context, operation, send, { limitMs: timings.requestTimeoutMs });
     } catch (cause) {
-      emitter.emit('error', asTenureError(cause, `Taking turns in election "${election}"`));
+      emitter.emit('error', asTenureError(cause, `Rotating the functions of election "${election}"`));
       return undefined;
     }
   }
 }
 
-/** How many waits, and how many terms, a turn lasts at most. */
-const limitOf = ({ failing }: TurnRecord): number => MAX_WAITS * failing.length;
+/** How many waits, and how many terms, a rotation record lasts at most. */
+const limitOf = ({ failing }: RotationRecord): number => MAX_WAITS * failing.length;

@@ -21,8 +21,8 @@ export interface Datagrams {
    * @param failed called if listening fails; sending still works
    */
   listen(onHint: (hint: Hint) => void, listening: () => void, failed: (cause: Error) => void): void;
-  /** Sends one datagram to each address, with its index as `turn`. Delivery is not guaranteed. */
-  send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void;
+  /** Sends one datagram to each address, with its index as `standbyRank`. Delivery is not guaranteed. */
+  send(vacated: Omit<Hint, 'standbyRank'>, to: readonly string[]): void;
   close(): void;
 }
 
@@ -86,7 +86,7 @@ class SharedSocket {
     else for (const listener of this.#listeners) listener.onHint(hint);
   }
 
-  /** Several workers of one pool take turns. If each got every datagram, all would claim its task, and all pass it on. */
+  /** Several workers of one pool get the datagrams round-robin. If each got every datagram, all would claim its task, and all pass it on. */
   #passToOne(bytes: Buffer, from: string): void {
     const taker = [...this.#listeners].find((listener) => listener.onOther?.(bytes, from));
     if (taker !== undefined && this.#listeners.delete(taker)) this.#listeners.add(taker);
@@ -143,8 +143,8 @@ export class UdpDatagrams implements Datagrams {
     shared.add(listener);
   }
 
-  send(vacated: Omit<Hint, 'turn'>, to: readonly string[]): void {
-    for (const [turn, address] of to.entries()) sendDatagram(hintText({ ...vacated, turn }), address);
+  send(vacated: Omit<Hint, 'standbyRank'>, to: readonly string[]): void {
+    for (const [standbyRank, address] of to.entries()) sendDatagram(hintText({ ...vacated, standbyRank }), address);
   }
 
   close(): void {

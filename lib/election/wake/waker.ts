@@ -17,8 +17,8 @@ const IMMEDIATE_POLLS = 2;
 /** The minimum delay between further polls caused by hints. It doubles. */
 const MIN_PAUSE_MS = 50;
 /** The head start of each earlier candidate. Later ones then find the lease taken, and do not compete for it. */
-const TURN_MS = 25;
-const MAX_TURNS = 5;
+const HEAD_START_MS = 25;
+const MAX_STANDBY_RANK = 5;
 
 export class Waker {
   /** The number of polls that hints have caused since the current version was first seen. */
@@ -78,10 +78,10 @@ export class Waker {
     const isKnown = view.latest !== undefined && compareVersions(view.latest, hint) >= 0;
     if (this.#leads || isKnown || this.#cancelPoll !== undefined) return;
     if (versionKey(view.latest) !== this.#knownVersion) this.#polls = 0;
-    const turnMs = Math.min(hint.turn, MAX_TURNS) * TURN_MS;
+    const staggerMs = Math.min(hint.standbyRank, MAX_STANDBY_RANK) * HEAD_START_MS;
     const backoffMs = Math.min(MIN_PAUSE_MS * 2 ** (this.#polls - IMMEDIATE_POLLS), timings.renewMs);
     const pauseMs =
-      this.#polls < IMMEDIATE_POLLS ? turnMs : Math.max(turnMs, this.#polledAt + backoffMs - clock.now().mono);
+      this.#polls < IMMEDIATE_POLLS ? staggerMs : Math.max(staggerMs, this.#polledAt + backoffMs - clock.now().mono);
     if (pauseMs > 0) this.#cancelPoll = clock.after(pauseMs, () => this.#poll());
     else this.#poll(hint);
   }

@@ -13,7 +13,7 @@ const pauses = new WeakMap<ApiTable, { until: number }>();
 export const asksAgain = (headers: WaitHeaders): boolean => headers['Tenure-Waited-Ms'] !== undefined;
 
 /** A request that is too short to name its caller does not give way, or a client that repeats it would starve. */
-export const takesTurns = (headers: WaitHeaders, waitMs: number, isLastTry: boolean): boolean =>
+export const joinsQueue = (headers: WaitHeaders, waitMs: number, isLastTry: boolean): boolean =>
   asksAgain(headers) || (waitMs > NAME_AFTER_MS && !isLastTry);
 
 export function lineOfRequest(table: ApiTable, attempt: string, headers: WaitHeaders): Line {

@@ -30,11 +30,11 @@ export class SimulatedDatagrams implements Datagrams {
     isListening();
   }
 
-  send(released: Omit<Hint, 'turn'>, to: readonly string[]): void {
+  send(released: Omit<Hint, 'standbyRank'>, to: readonly string[]): void {
     const { world, settings } = this.network;
     if (!this.link.sends) return;
-    for (const [turn, address] of to.entries()) {
-      const hint = { ...released, turn };
+    for (const [standbyRank, address] of to.entries()) {
+      const hint = { ...released, standbyRank };
       const come = (what: Hint, late = 0) =>
         world.after(late + world.random.between(0.1, settings.maxDelayMs), () => this.#all.get(address)?.(what));
       if (!this.#happens('datagram lost')) {
@@ -46,9 +46,9 @@ export class SimulatedDatagrams implements Datagrams {
         for (let n = 1; n <= 100; n += 1) {
           // The secret of one term must not end the next.
           const proof = { secret: hint.proof?.secret ?? 'guessed', beat: n % 4 };
-          const next = { ...hint, term: hint.term + 1, beat: proof.beat + 1, turn: 0, proof };
+          const next = { ...hint, term: hint.term + 1, beat: proof.beat + 1, standbyRank: 0, proof };
           come(n % 2 ? next : { ...hint, term: hint.term + n }, world.random.between(0, settings.leaseMs));
-          come({ ...hint, turn: 0, beat: hint.beat + (n % 10) }, world.random.between(0, settings.leaseMs));
+          come({ ...hint, standbyRank: 0, beat: hint.beat + (n % 10) }, world.random.between(0, settings.leaseMs));
         }
       }
     }

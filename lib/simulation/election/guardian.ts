@@ -21,7 +21,7 @@ export interface GuardedLease {
   /** Its store, as seen from the guardian's own process. */
   storeOn(machine: SimulatedHost): Pick<LeaseStore, 'releaseCrashed'>;
   /** The datagram that announces its release. */
-  hintOf(released: LeaseRecord): Omit<Hint, 'turn'>;
+  hintOf(released: LeaseRecord): Omit<Hint, 'standbyRank'>;
 }
 
 export class SimulatedGuardian implements Guardian {

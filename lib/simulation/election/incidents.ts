@@ -76,8 +76,8 @@ export const INCIDENT: Readonly<Record<Incident, (strike: Injection) => void>> =
     machine.stepWall(step);
   },
   wake({ simulation, node }) {
-    const turnsUnhealthy = simulation.settings.faults['failing health'] > 0 && node.unhealthySince === undefined;
-    node.unhealthySince = turnsUnhealthy ? simulation.world.now : undefined;
+    const becomesUnhealthy = simulation.settings.faults['failing health'] > 0 && node.unhealthySince === undefined;
+    node.unhealthySince = becomesUnhealthy ? simulation.world.now : undefined;
     node.election.wake();
   },
   twin,

@@ -18,14 +18,14 @@ export interface ObservedLeadership {
   /** If its process was cloned in this term: until when it may not have found out. */
   excusedUntil: number;
   /**
-   * The machine's `turns` when the leadership was last held. Until `heldUntil`, only a new turn can change the answer.
+   * The machine's `eventCount` when the leadership was last held. Until `heldUntil`, only a new event can change the answer.
    */
-  heldTurns: number;
+  heldAtEvent: number;
   heldUntil: number;
   /** When it was first seen to have ended. */
   overAt: number | undefined;
-  /** The machine's `turns` when it was last seen to have ended. Time alone cannot revive it. */
-  overTurns: number;
+  /** The machine's `eventCount` when it was last seen to have ended. Time alone cannot revive it. */
+  overAtEvent: number;
   /** Once it has ended, `assertHeld()` is not called again before this time. */
   throwsUntil: number;
 }
@@ -40,10 +40,10 @@ export function observed(machine: SimulatedHost, leadership: Leadership, leaseMs
     working: true,
     settled: false,
     excusedUntil: Number.NEGATIVE_INFINITY,
-    heldTurns: -1,
+    heldAtEvent: -1,
     heldUntil: 0,
     overAt: undefined,
-    overTurns: -1,
+    overAtEvent: -1,
     throwsUntil: 0,
   };
 }

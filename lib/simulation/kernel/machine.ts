@@ -48,7 +48,7 @@ export class SimulatedHost {
   }
 
   /** Increases with every event that can change its candidate's state, other than the passing of time. */
-  get turns(): number {
+  get eventCount(): number {
     return this.#outsideEvents + this.#timers + this.world.runs;
   }
 

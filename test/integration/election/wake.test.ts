@@ -84,9 +84,9 @@ describe.concurrent('standbys that listen', () => {
     const { port, host } = parseAddress(items.find(({ sk }) => sk?.S === 'candidate#b')!.wakeAt!.S!)!;
     const reads = () => b.requests.filter(({ operation }) => operation === 'read').length;
     const before = reads();
-    for (const text of ['', 'x'.repeat(9_000), hintText({ election: 'another', term: 9, beat: 0, turn: 0 })])
+    for (const text of ['', 'x'.repeat(9_000), hintText({ election: 'another', term: 9, beat: 0, standbyRank: 0 })])
       socket.send(text, port, host);
-    socket.send(hintText({ election: scene.name, term: 9, beat: 0, turn: 0 }), port, host);
+    socket.send(hintText({ election: scene.name, term: 9, beat: 0, standbyRank: 0 }), port, host);
     await until('b has looked', () => reads() > before);
     expect(b.election.state).toBe('standby');
     expect(a.election.state).toBe('leading');
@@ -105,7 +105,7 @@ describe.concurrent('standbys that listen', () => {
 
 describe('a hint', () => {
   plain('round-trips', () => {
-    const hint = { election: 'billing', term: 41, beat: 7, turn: 2 };
+    const hint = { election: 'billing', term: 41, beat: 7, standbyRank: 2 };
     expect(parseHint(hintText(hint))).toEqual(hint);
     const proved = { ...hint, proof: { secret: 'q-Zr_81mT0aLx3Kd', beat: 6 } };
     expect(parseHint(hintText(proved))).toEqual(proved);
@@ -146,7 +146,7 @@ describe('the datagrams of a process', () => {
     expect(b.address).toBe(a.address);
     a.datagrams.send(hint('b'), ['no address', a.address]);
     await until('b hears it', () => b.heard.length > 0);
-    expect(b.heard).toEqual([{ ...hint('b'), turn: 1 }]);
+    expect(b.heard).toEqual([{ ...hint('b'), standbyRank: 1 }]);
     expect(a.heard).toEqual([]);
   });
 

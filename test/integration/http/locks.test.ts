@@ -66,7 +66,10 @@ test.for([undefined, '../a?b#c Zoë'])('HTTP and the library share the key %s', 
   expect((await holder.send('heartbeat')).body.code).toBe('LeadershipLost');
 });
 
-test('a caller keeps its turn between requests, and gives it up with its last try', async ({ scene, host }) => {
+test('a caller keeps its place in the queue between requests, and gives it up with its last try', async ({
+  scene,
+  host,
+}) => {
   const body = { key: 'k', id: 'go', attempt: randomUUID() };
   const ask = (headers = {}) => host.ask('POST', `/locks/${scene.name}/acquire`, body, headers);
   const hint = async () => (await itemsOf(scene, 'k'))[0]!.waiter?.S;

@@ -45,7 +45,7 @@ test('the Go example passes gofmt, go vet and its own tests', async () => {
 });
 
 describe.concurrent('the Go example', () => {
-  test('gets its turns beside a busy Node process, and loses no update', async ({ scene }) => {
+  test('gets the lock beside a busy Node process, and loses no update', async ({ scene }) => {
     const order = await open(scene);
     const rival = run(scene, process.execPath, [join(OUT, 'rival.mjs'), order.id], order.env);
     await rival.waitFor('added');
@@ -85,7 +85,7 @@ describe.concurrent('the Go example', () => {
     expect([await write.deliver(), await order.lines()]).toEqual([400, ['next']]);
   });
 
-  test('gives up its turn, or releases the lock, when its context ends', async ({ scene }) => {
+  test('gives up its place in the queue, or releases the lock, when its context ends', async ({ scene }) => {
     const order = await open(scene);
     const holder = add(scene, order, 'first');
     await order.holdWrite('first');

@@ -16,7 +16,7 @@ const ring = at('lib/log/ring.ts');
 const memory = at('lib/log/memory.ts');
 
 const CHAOS = { scenario: 'cells under faults of all kinds' };
-const TURNS = { scenario: 'two saturated gateways both win slots' };
+const FAIRNESS = { scenario: 'two saturated gateways both win slots' };
 
 export const CELL_MUTANTS: readonly Mutant[] = [
   {
@@ -236,7 +236,7 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'the gateway with the lowest latency wins every slot',
     breaks: 'both write',
     patches: [contention('if (leftMs > 0) await sleep(clock, leftMs, stop);', 'void [leftMs, stop];')],
-    by: TURNS,
+    by: FAIRNESS,
   },
   {
     number: 351,
@@ -250,12 +250,12 @@ export const CELL_MUTANTS: readonly Mutant[] = [
     name: 'a lagging gateway catches up one slot at a time',
     breaks: 'both write',
     patches: [
-      contention('this.#lostWrites > this.#turns.rivals + 1', 'false'),
+      contention('this.#lostWrites > this.#fairness.rivals + 1', 'false'),
       appender('this.gateway !== 0 && !this.hasLease', 'false'),
       snapshotter('if (slot > replica.replicated.slot) await replica.catchUp();', ''),
       appender('if (!hasWon) await this.replica.catchUp();', ''),
     ],
-    by: TURNS,
+    by: FAIRNESS,
   },
   {
     number: 342,

@@ -38,7 +38,7 @@ test('functions that are invoked only at their firings run those of both schedul
   expect(runs).toHaveLength(4); // the first call of each records its schedule
 });
 
-test('the record names each of two schedules that take turns once', async () => {
+test('the record names each of two schedules that alternate once', async () => {
   const colours = new Colours('servers');
   for (const cron of ['*/10 * * * *', '3-59/10 * * * *']) colours.start({ cron });
   await colours.job.pass(MINUTE);

@@ -85,7 +85,7 @@ describe('two jobs of one process', () => {
     expect(jobs.map(({ mock }) => mock.calls.length).sort()).toEqual([0, 3]);
   });
 
-  onScene('are refused in overlapping calls of one election, but not in calls that take turns', async ({ scene }) => {
+  onScene('are refused in overlapping calls of one election, but not in calls that alternate', async ({ scene }) => {
     const election = host(scene);
     const calls = [MINUTE, 2 * MINUTE].map((periodMs) => () => election.runOnce(work, { periodMs }));
     expect(await refusalsOf(...calls)).toMatchObject(BUSY);

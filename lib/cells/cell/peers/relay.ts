@@ -36,7 +36,7 @@ export class Relay implements Relaying {
   /** The number of direct requests that have succeeded. */
   #successes = 0;
   #triesInARow = 0;
-  #turn = 0;
+  #nextPeer = 0;
   #searchedAt = Number.NEGATIVE_INFINITY;
   #triedAt = Number.NEGATIVE_INFINITY;
   #reportedAt = Number.NEGATIVE_INFINITY;
@@ -164,7 +164,7 @@ export class Relay implements Relaying {
     const successes = this.#successes;
     const { others } = peers.links;
     for (let n = 0; n < Math.min(others.length, ASKED_AT_ONCE); n += 1) {
-      const peer = others[this.#turn++ % others.length]!;
+      const peer = others[this.#nextPeer++ % others.length]!;
       void peers.ask(peer, PROBE).then(({ ok }) => {
         if (!ok || peers !== this.#peers || this.#via !== undefined || successes !== this.#successes) return;
         this.#via = peer;

@@ -9,7 +9,7 @@ import type { MachineTypes } from '../machine.js';
 import { unlessDamaged } from '../recovery/recovery.js';
 import type { GatewayMember } from '../state/replicated-state.js';
 import type { Pace } from '../writing/pace.js';
-import { inTurns, loadRetained, replay, type Stored } from './load.js';
+import { inTimeSlices, loadRetained, replay, type Stored } from './load.js';
 import type { Checks, SnapshotPointer } from './store.js';
 
 /** A check takes several times the CPU of a snapshot, and holds the state twice. */
@@ -79,7 +79,7 @@ export async function checkState<M extends MachineTypes>(
   const replicated = await loadRetained(context, current, pace);
   await replay(context, replicated, pace, end);
   if (replicated.slot !== end) return 'unreachable';
-  const parts = () => inTurns(replicated.save(), context.clock, pace);
+  const parts = () => inTimeSlices(replicated.save(), context.clock, pace);
   if ((await hashOfParts(parts())) === hash) return 'same';
   // The earlier snapshot may be the one that is wrong, so this one has not passed.
   await unlessDamaged(() =>

@@ -17,9 +17,9 @@ export type Stored<M extends MachineTypes = MachineTypes> = Pick<
 const LEAST_PAGE = 16;
 const MOST_PAGE = 512;
 const PAGE_BYTES = 1_000_000;
-/** The event loop gets a turn after this many slots, or after fewer that have this size. */
-const TURN_SLOTS = 64;
-const TURN_BYTES = 64_000;
+/** A time slice ends after this many slots, or after fewer that have this size. */
+const TIME_SLICE_SLOTS = 64;
+const TIME_SLICE_BYTES = 64_000;
 /** Half of the 3,000 read units a second of the log's partition. The serving gateways need the rest. */
 const READ_BYTES_PER_MS = 6_144;
 
@@ -67,10 +67,10 @@ export function asDamage(title: string, { id, slot }: RetainedSnapshot, error: u
 }
 
 /**
- * Gives the event loop a turn after each part, and after each step without one.
+ * Yields to the event loop after each part, and after each step without one.
  * @throws Stopped
  */
-export async function* inTurns(
+export async function* inTimeSlices(
   parts: Iterable<unknown> | AsyncIterable<unknown>,
   clock: Clock,
   pace: Pace,
@@ -98,12 +98,16 @@ export async function replay<M extends MachineTypes>(
     const max = Math.min(page, end - replicated.slot);
     const { slots, lapped, isEnd } = await pace.run(() => log.readOn(replicated.slot + 1, max));
     if (lapped && slots.length === 0) return false;
-    let turn = { slot: replicated.slot, bytes: replicated.bytes };
+    let sliceStart = { slot: replicated.slot, bytes: replicated.bytes };
     for (const slot of slots) {
       replicated.apply(slot, onApplied);
-      if (replicated.slot - turn.slot < TURN_SLOTS && replicated.bytes - turn.bytes < TURN_BYTES) continue;
+      if (
+        replicated.slot - sliceStart.slot < TIME_SLICE_SLOTS &&
+        replicated.bytes - sliceStart.bytes < TIME_SLICE_BYTES
+      )
+        continue;
       await sleep(clock, 0);
-      turn = { slot: replicated.slot, bytes: replicated.bytes };
+      sliceStart = { slot: replicated.slot, bytes: replicated.bytes };
     }
     if (isEnd || slots.length === 0) break;
     const fitting = Math.floor((slots.length * PAGE_BYTES) / (replicated.bytes - bytesBefore + 1));

@@ -16,7 +16,7 @@ import { Background, reportingFailure, snapshotSchedule } from '../writing/backg
 import { type Pace, UNPACED } from '../writing/pace.js';
 import type { Pacer } from '../writing/pacing.js';
 import { checkState, hashOfParts, isCheckDue, isConfirmed, uncheckedAfter } from './check.js';
-import { inTurns } from './load.js';
+import { inTimeSlices } from './load.js';
 import { isSnapshotDue, sizesOf } from './schedule.js';
 import type { SnapshotPointer } from './store.js';
 import { SnapshotWriter, saveState } from './writer.js';
@@ -268,7 +268,7 @@ export class Snapshotter<M extends MachineTypes> {
       const mayTrust = replicated.isIntact && !isCheckDue(base);
       if (mayTrust && (await isConfirmed(replicated.gateways, ownId, { clock, ...timings }, mustGiveUp)))
         return await this.#writer.save(frozen, base, uncheckedAfter(base), pace);
-      const state = { end, hash: await hashOfParts(inTurns(frozen.parts(), clock, pace)) };
+      const state = { end, hash: await hashOfParts(inTimeSlices(frozen.parts(), clock, pace)) };
       const inProcess = () => checkState(this.context, state, pace);
       const verdict = await (snapshotThread?.(state, pace, stop, inProcess) ?? inProcess());
       if (verdict === 'different') throw differs(title, end);

@@ -33,8 +33,8 @@ type Message =
   | { readonly is: 'read'; readonly isQuery: boolean; readonly input: never }
   /** The next compressed bytes of the snapshot, and the size of all parts so far. */
   | { readonly is: 'piece'; readonly at: NewSnapshot; readonly piece: Uint8Array; readonly bytes: number }
-  /** Asks to go on. */
-  | { readonly is: 'turn' }
+  /** Asks for the next time slice. */
+  | { readonly is: 'slice' }
   | { readonly is: 'done'; readonly verdict: Verdict }
   /** The table's content is the cause, and not the thread. */
   | { readonly is: 'unreadable'; readonly code: TenureErrorCode; readonly message: string };
@@ -94,7 +94,7 @@ async function supervise(
   try {
     verdict = await new Promise<Verdict>((resolve, reject) => {
       const answer = async (message: Message): Promise<unknown> => {
-        if (message.is === 'turn') return undefined;
+        if (message.is === 'slice') return undefined;
         if (message.is === 'done') return resolve(message.verdict);
         if (message.is === 'unreadable') throw new TenureError(message.code, message.message);
         if (message.is === 'read') {
@@ -158,7 +158,7 @@ const yieldingClock: Clock = {
   now: realClock.now,
   after(ms, run) {
     let isCancelled = false;
-    const cancel = realClock.after(ms, () => void ask({ is: 'turn' }).then(() => isCancelled || run()));
+    const cancel = realClock.after(ms, () => void ask({ is: 'slice' }).then(() => isCancelled || run()));
     return () => {
       isCancelled = true;
       cancel();

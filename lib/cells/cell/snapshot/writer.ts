@@ -1,6 +1,6 @@
 /**
  * Saves frozen states, each as a delta if the stored snapshots have most of its rows. Rows are recognised by their hashes.
- * A delta builds on the current snapshot's fallback, and the current one becomes its own. So two chains take turns, and share no item.
+ * A delta builds on the current snapshot's fallback, and the current one becomes its own. So two chains alternate, and share no item.
  * While that would cost too much, a delta builds on the current snapshot instead, and keeps its fallback.
  *
  * A source's rows are written again when it is old or mostly out of date. A source outlives the log, so the gateway
@@ -18,7 +18,7 @@ import type { MachineTypes } from '../machine.js';
 import type { FrozenState, ReplicatedState } from '../state/replicated-state.js';
 import type { Pace } from '../writing/pace.js';
 import { deltaPartOf, ownRowsOf, rowListOf } from './delta.js';
-import { asDamage, inTurns } from './load.js';
+import { asDamage, inTimeSlices } from './load.js';
 import { RowHashes } from './row-hashes.js';
 import { isFallbackDue, isWorthKeeping, type LogPosition } from './schedule.js';
 import type { Checks, SnapshotPointer, SnapshotSource, SnapshotStore } from './store.js';
@@ -63,7 +63,7 @@ export class SnapshotWriter {
     const { snapshots, clock } = this.context;
     const previous = current && asSource(current);
     const position = { ...frozen.position, ...checks, replaces: previous?.id, fallback: previous };
-    const parts = () => inTurns(frozen.parts(), clock, pace);
+    const parts = () => inTimeSlices(frozen.parts(), clock, pace);
     if (!frozen.mayBeDelta || snapshots.verify === undefined)
       return void (await snapshots.save(position, parts(), pace));
 
@@ -116,7 +116,7 @@ export class SnapshotWriter {
     const { title, snapshots, clock } = this.context;
     const hashes = new RowHashes();
     try {
-      for await (const part of inTurns(snapshots.load(source, pace), clock, pace))
+      for await (const part of inTimeSlices(snapshots.load(source, pace), clock, pace))
         for (const row of ownRowsOf(part)) hashes.add(row);
     } catch (error) {
       throw asDamage(title, source, error);
@@ -203,7 +203,7 @@ export async function saveState<M extends MachineTypes>(
 ): Promise<void> {
   const frozen = replicated.freeze();
   try {
-    await snapshots.save({ ...frozen.position, ...checks }, inTurns(frozen.parts(), clock, pace), pace, isRepair);
+    await snapshots.save({ ...frozen.position, ...checks }, inTimeSlices(frozen.parts(), clock, pace), pace, isRepair);
   } finally {
     frozen.release();
   }

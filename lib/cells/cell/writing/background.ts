@@ -94,7 +94,7 @@ export class Background implements Pace {
     for (let rest = units; rest > 0 && !this.stop.isSet;) {
       const isOverdue = this.isOverdue();
       const step = Math.min(rest, isOverdue ? this.stepUnits : Math.ceil(STEP_SHARE * this.pacer.limit));
-      await (isOverdue ? this.#awaitLightRoom() : this.#awaitTurn(step));
+      await (isOverdue ? this.#awaitLightRoom() : this.#awaitShare(step));
       this.pacer.chargeUnseen(step);
       this.#paid += step;
       rest -= step;
@@ -108,12 +108,12 @@ export class Background implements Pace {
   }
 
   /** Waits until clients leave room, but no longer than the job's share allows, so that they cannot starve it. */
-  async #awaitTurn(step: number): Promise<void> {
+  async #awaitShare(step: number): Promise<void> {
     const { clock } = this.context;
     const share = Math.min(MAX_BUSY_SHARE, BUSY_SHARE + this.lag(this.#paid));
-    const turnAt = clock.now().mono + (1_000 * step) / (share * this.pacer.limit);
+    const dueAt = clock.now().mono + (1_000 * step) / (share * this.pacer.limit);
     while (!this.stop.isSet) {
-      const waitMs = Math.min(this.pacer.drainMs(PRIORITY.heavy), Math.floor(turnAt - clock.now().mono));
+      const waitMs = Math.min(this.pacer.drainMs(PRIORITY.heavy), Math.floor(dueAt - clock.now().mono));
       if (waitMs <= 0) return;
       await sleep(clock, waitMs, this.stop);
     }

@@ -29,13 +29,13 @@ export class Contention<M extends MachineTypes> {
   #behindAt = Number.NEGATIVE_INFINITY;
   /** The read before a put that is still unanswered. */
   #read: { readonly at: number; readonly isToEnd: boolean } | undefined;
-  readonly #turns: WriteFairness;
+  readonly #fairness: WriteFairness;
 
   constructor(
     private readonly context: CellContext<M>,
     private readonly replica: Replica<M>,
   ) {
-    this.#turns = new WriteFairness(context.timings.leaseMs);
+    this.#fairness = new WriteFairness(context.timings.leaseMs);
   }
 
   /** The latency of the latest put. */
@@ -44,7 +44,7 @@ export class Contention<M extends MachineTypes> {
   }
 
   get rivals(): number {
-    return this.#turns.rivals;
+    return this.#fairness.rivals;
   }
 
   /** The earliest time for the next `join`. */
@@ -64,10 +64,10 @@ export class Contention<M extends MachineTypes> {
     const { slot, gateways } = this.replica.replicated;
     const now = clock.now().mono;
     const others = [...gateways].flatMap(([id, other]) => (id === me ? [] : [other]));
-    const leftMs = this.#turns.waitMs(others, slot, this.#writeMs, now) - (now - this.#wonAt);
+    const leftMs = this.#fairness.waitMs(others, slot, this.#writeMs, now) - (now - this.#wonAt);
     if (leftMs > 0) await sleep(clock, leftMs, stop);
     // Learning its rivals' slots from one rejection after another would take so long that they stop waiting for it.
-    if (this.#turns.rivals > 0 && leftMs > LONG_YIELD_WRITES * this.#writeMs) await this.replica.catchUp();
+    if (this.#fairness.rivals > 0 && leftMs > LONG_YIELD_WRITES * this.#writeMs) await this.replica.catchUp();
   }
 
   /** @param isToEnd whether it must read the whole log in any case */
@@ -77,13 +77,13 @@ export class Contention<M extends MachineTypes> {
     // If each try of a put needed a read as well, few would get through a table that fails in part.
     if (this.#read?.isToEnd === isToEnd && clock.now().mono - this.#read.at < timings.leaseMs) return;
     if (isToEnd) await this.replica.catchUpToEnd();
-    else if (isLikelyBehind || this.#lostWrites > this.#turns.rivals + 1) await this.replica.catchUp();
+    else if (isLikelyBehind || this.#lostWrites > this.#fairness.rivals + 1) await this.replica.catchUp();
     else return;
     this.#read = { at: clock.now().mono, isToEnd };
   }
 
   onRivalSlot(slot: number, body: SlotBody<M['command']>): void {
-    this.#turns.onRivalSlot(slot, body);
+    this.#fairness.onRivalSlot(slot, body);
   }
 
   onAnswer(sentAt: number, hasWon: boolean): void {

@@ -52,7 +52,7 @@ export class WriteFairness {
     if (isGap) this.#gapAt = now;
     this.#isAfterGap = isGap || visitorMs !== undefined;
     this.#visitorMs = undefined;
-    const waitMs = isGap ? this.#gapMs(others) : Math.max(3 * (visitorMs ?? 0), this.#turnMs(last, ownMs));
+    const waitMs = isGap ? this.#gapMs(others) : Math.max(3 * (visitorMs ?? 0), this.#yieldMs(last, ownMs));
     return Math.min(this.leaseMs / LONGEST_GAP, waitMs);
   }
 
@@ -61,7 +61,7 @@ export class WriteFairness {
    * eighth of the loser's write latency, plus twice the difference between their latencies, plus one write for each
    * round that the loser has missed.
    */
-  #turnMs(last: number, ownMs: number): number {
+  #yieldMs(last: number, ownMs: number): number {
     const count = this.#rivals.size;
     let waitMs = 0;
     for (const [gateway, { slot, tookMs }] of this.#rivals) {

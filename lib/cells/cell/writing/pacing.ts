@@ -12,11 +12,11 @@
  * 1. Heartbeats, which are always sent.
  * 2. Urgent writes: the opening, moving and ending of sessions, and renewals.
  * 3. Light writes: those of a client that has little queued.
- * 4. Heavy writes: all others. They get a regular turn, so that they never starve.
+ * 4. Heavy writes: all others. Some are sent at regular intervals, so that they never starve.
  * 5. Snapshots and trimming (`background.ts`). They keep a small share, which rises when a snapshot lags behind the
  *    ring.
  *
- * A session's commands keep their order, and sessions take turns. If several gateways that cannot reach each other
+ * A session's commands keep their order, and sessions are served round-robin. If several gateways that cannot reach each other
  * write large values, their rejected puts use up much of the partition, and small writes can wait for seconds.
  *
  * DynamoDB bills a write by the larger of the old and the new item. The gateway with the lowest id therefore trims
@@ -43,8 +43,8 @@ const DEPTH = { [PRIORITY.urgent]: 0.6, [PRIORITY.light]: 0.4, [PRIORITY.heavy]:
  * Light writes can keep the bucket too full for heavy ones, so those count as light for one full batch in this time. It is
  * longer than the bucket takes to drain a full slot, so that heavy writes alone leave room for light ones.
  */
-const HEAVY_TURN_MS = 400;
-/** Heavy writes that have missed their turn by this long go along with a heartbeat. */
+const HEAVY_INTERVAL_MS = 400;
+/** Heavy writes that are overdue by this long go along with a heartbeat. */
 const STARVED_MS = 3_000;
 /** With more gateways than this, batches get no smaller. */
 const MOST_SHARES = 32;
@@ -73,7 +73,7 @@ export class Pacer {
   #units = 0;
   #recentRate = 0;
   #drainedAt = 0;
-  #heavyTurnAt = Number.NEGATIVE_INFINITY;
+  #heavyDueAt = Number.NEGATIVE_INFINITY;
   #warnedAt = Number.NEGATIVE_INFINITY;
   /** What this gateway's next batch tells the others. */
   #untold: { units: number; limit?: number } = { units: 0 };
@@ -148,8 +148,8 @@ export class Pacer {
   waitMs(priority: Priority): number {
     const drainMs = this.drainMs(priority);
     if (priority !== PRIORITY.heavy) return drainMs;
-    const turnMs = Math.ceil(this.#heavyTurnAt - this.#now());
-    return Math.min(drainMs, Math.max(turnMs, this.drainMs(PRIORITY.light)));
+    const dueInMs = Math.ceil(this.#heavyDueAt - this.#now());
+    return Math.min(drainMs, Math.max(dueInMs, this.drainMs(PRIORITY.light)));
   }
 
   /** The time until the bucket has room for this priority, if nothing else is written. */
@@ -173,10 +173,10 @@ export class Pacer {
     const fullBytes = this.#batchBytes(gateways, scale);
     // A heartbeat takes along what waits, but if the bucket is full, only about the unit that it costs anyway.
     const isFull = this.drainMs(PRIORITY.urgent) > 0;
-    const isHeavy = now - this.#heavyTurnAt >= (isFull ? STARVED_MS : 0) || this.drainMs(PRIORITY.heavy) === 0;
+    const isHeavy = now - this.#heavyDueAt >= (isFull ? STARVED_MS : 0) || this.drainMs(PRIORITY.heavy) === 0;
     const bytes = isFull ? Math.min(UNIT_BYTES, fullBytes) : fullBytes;
     const taken = take({ priority: isHeavy ? PRIORITY.heavy : PRIORITY.light, bytes });
-    if (isHeavy && !isFull) this.#heavyTurnAt = now + (taken.bytes / fullBytes) * HEAVY_TURN_MS;
+    if (isHeavy && !isFull) this.#heavyDueAt = now + (taken.bytes / fullBytes) * HEAVY_INTERVAL_MS;
     return taken;
   }
 

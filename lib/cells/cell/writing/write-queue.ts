@@ -1,5 +1,5 @@
 /**
- * The entries of one gateway that wait for the log. Each flow, usually a session, keeps its order. Flows take turns, so
+ * The entries of one gateway that wait for the log. Each flow, usually a session, keeps its order. Flows are served round-robin, so
  * a client that writes much delays only itself.
  */
 import { type Batch, bytesOf, type Entry } from '../state/batch.js';
@@ -61,7 +61,7 @@ export class WriteQueue<Command> {
   length = 0;
   #bytes = 0;
   #tickets = 0;
-  /** In the order of their turns. */
+  /** In the order in which they are served. */
   readonly #flows = new Map<unknown, Flow<Command>>();
   #split: Split | undefined;
   readonly #lightBytes: number;
@@ -129,11 +129,11 @@ export class WriteQueue<Command> {
     if (this.#split === undefined || mayInterleave) {
       // The fragments keep half of the room, so that they cannot be starved.
       const limit = this.#split === undefined || isCompleting ? room : room / 2;
-      // Light flows go first only with the room that the largest unsplit entry leaves, and then take turns with the others.
+      // Light flows go first only with the room that the largest unsplit entry leaves, and then alternate with the others.
       const lightLimit = priority === PRIORITY.heavy ? limit * (1 - SPLIT_RATIO) : limit;
       const limits = [this.#urgentBytes, Math.max(lightLimit, this.#lightBytes), limit];
       for (let level = 0; level <= priority; level += 1)
-        bytes += this.#takeInTurns(level, limits[level]! - bytes, taken);
+        bytes += this.#takeRoundRobin(level, limits[level]! - bytes, taken);
     }
     taken.sort((a, b) => a.ticket - b.ticket);
     const entries = taken.map(({ entry }) => entry);
@@ -158,9 +158,9 @@ export class WriteQueue<Command> {
   }
 
   /** Takes one entry from each flow in turn, until none fits. Returns their size. */
-  #takeInTurns(level: number, room: number, taken: Queued<Command>[]): number {
+  #takeRoundRobin(level: number, room: number, taken: Queued<Command>[]): number {
     let bytes = 0;
-    // A flow that has had its turn moves to the end, where the iterator finds it again.
+    // A flow that has been served moves to the end, where the iterator finds it again.
     for (const [key, flow] of this.#flows) {
       const isBlocked = this.#split !== undefined && key === this.#split.flow;
       if (isBlocked || this.#priorityOf(flow) > level || bytes + flow.queue[0]!.bytes > room) continue;
@@ -171,7 +171,7 @@ export class WriteQueue<Command> {
     return bytes;
   }
 
-  /** Starts to split a large entry: that of the flow whose turn it is, or of any flow. */
+  /** Starts to split a large entry: that of the next flow, or of any flow. */
   #startSplit(room: number, of: 'first' | 'any'): void {
     for (const [key, flow] of this.#flows) {
       if (flow.queue[0]!.bytes > room * SPLIT_RATIO) {

@@ -147,7 +147,7 @@ function contend(
     observers.delete(observer!);
     check();
   };
-  // It scans the whole queue, and one batch can add or wake thousands of contenders, so each waits for its turn.
+  // It scans the whole queue, and one batch can add or wake thousands of contenders, so each waits for a time slice.
   const search = () => predecessorOf(context.store.view(), contender);
   const check = () => context.readLocal(reader, need, () => call.inSlices(findThen(search, onFound)));
   function onFound(predecessor: KeyValue | undefined): void {

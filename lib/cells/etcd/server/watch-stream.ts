@@ -1,4 +1,4 @@
-/** The Watch service: the requests of one stream, and the turns that its watchers take to send. */
+/** The Watch service: the requests of one stream, and the order in which its watchers send. */
 import { every } from '../../../base/clock.js';
 import { eachInSlices } from '../../gateway/slices.js';
 import { toUse } from '../machine/permissions.js';

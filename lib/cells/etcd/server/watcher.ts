@@ -23,7 +23,7 @@ export const bytesOfChange = ({ kv, previous }: Change): number =>
 
 /** A watcher's view of its stream. */
 export interface WatcherOwner {
-  /** The watchers that may have events to send, in the order of their turns. */
+  /** The watchers that may have events to send, in the order in which they are served. */
   readonly behind: Set<Watcher>;
   wake(): void;
 }

@@ -44,11 +44,11 @@ export interface Call {
   /**
    * Runs `step` once, when the client has read the earlier responses and the gateway has time and memory for another. That may
    * be at once, inside this call. Steps of a call run in order, and are dropped when it ends. Build every response that may
-   * be large in such a step: a thousand reads that one `sync` releases must not run in one turn of the event loop.
+   * be large in such a step: a thousand reads that one `sync` releases must not run in one time slice.
    */
   whenWritable(step: () => void): void;
   /**
-   * Runs `work` one slice at a time, in turns with other calls, and drops it when the call ends. The first slices may run
+   * Runs `work` one slice at a time, alternating with other calls, and drops it when the call ends. The first slices may run
    * inside this call. It does not wait for the client. A call has one such work at a time, which may start the next as its
    * last action.
    */

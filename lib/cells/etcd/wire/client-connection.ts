@@ -26,7 +26,7 @@ export interface Task {
 export class ClientConnection implements Connection, Runnable {
   /** In no order. A long-lived `Set` would keep its outgrown tables, and the calls in them, until a major garbage collection. */
   readonly calls: Task[] = [];
-  /** The size of the requests that are incomplete or wait for their turn. */
+  /** The size of the requests that are incomplete or wait for a time slice. */
   receivedBytes = 0;
   /** The number of its calls with a large response in progress. */
   largeResponses = 0;

@@ -195,7 +195,7 @@ export class ServerCall implements UnaryCall<object>, DuplexCall<object>, Task, 
 
   step(): void {
     try {
-      // A step that this request adds may be long, so it waits for its own turn.
+      // A step that this request adds may be long, so it waits for its own time slice.
       const hadSteps = this.#steps.length > 0;
       if (this.#mustOpen) this.#receiver = (this.#context.handlers[this.#method.name] as Duplex<unknown, object>)(this);
       if (this.#mayRead) this.#read();

@@ -94,10 +94,10 @@ export class ProbeRunner {
     return found;
   }
 
-  /** The wait for a turn does not count as time of the step, so that slow targets delay other checks but never fail them. */
+  /** The wait for the limiter does not count as time of the step, so that slow targets delay other checks but never fail them. */
   #limited<T>(limiter: Limiter, ms: number, stop: AbortSignal, step: (signal: AbortSignal) => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const turn = async () => {
+      const timedStep = async () => {
         stop.throwIfAborted();
         const ending = new AbortController();
         const end = () => {
@@ -110,7 +110,7 @@ export class ProbeRunner {
         stop.removeEventListener('abort', end);
         cancelTimeout();
       };
-      limiter.run(turn).catch(reject);
+      limiter.run(timedStep).catch(reject);
     });
   }
 }

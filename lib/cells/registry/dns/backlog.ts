@@ -1,4 +1,4 @@
-/** Datagrams that wait for their turn. Most are answered at once, but a large answer takes milliseconds. */
+/** Datagrams that wait for a time slice. Most are answered at once, but a large answer takes milliseconds. */
 import type { Runnable, Scheduler } from '../../gateway/scheduler.js';
 
 /** Further ones are dropped, and their clients ask again. */

@@ -8,7 +8,7 @@ export interface Call {
   readonly url: string;
   /** The whole body, or undefined if it exceeds {@link MAX_BODY_BYTES}. Do not read it from the `Request`. */
   readonly body: Buffer | undefined;
-  /** Commands of one flow keep their order, and flows take turns. Any object that identifies the connection. */
+  /** Commands of one flow keep their order, and flows are served round-robin. Any object that identifies the connection. */
   readonly flow: object;
   /** Closes the connection without a response. */
   hangUp(): void;

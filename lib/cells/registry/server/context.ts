@@ -33,7 +33,7 @@ import { EndlessSessions } from './endless-sessions.js';
 import { DeferredOutputs } from './outputs.js';
 import { Streams } from './streams.js';
 import { Turnstile } from './turnstile.js';
-import { WAKES_PER_TURN, Waiters, type Watch } from './waiters.js';
+import { WAKES_PER_TIME_SLICE, Waiters, type Watch } from './waiters.js';
 
 export type RegistryCell = CellView<State, Command, Result>;
 
@@ -96,7 +96,7 @@ export class RegistryContext {
     this.outputs = new DeferredOutputs(clock);
     this.endlessSessions = new EndlessSessions(cell, (work) => this.inBackground(work));
     this.#syncs = new SyncGroups(cell, clock);
-    this.#synced = new Turnstile(clock, WAKES_PER_TURN);
+    this.#synced = new Turnstile(clock, WAKES_PER_TIME_SLICE);
     this.#scheduler = new Scheduler(clock, host.report);
     this.bodies = new Bodies(clock, this.#scheduler, new Streams(host, this.#scheduler, cell));
     this.tokens = new TokenStore(settings, host);

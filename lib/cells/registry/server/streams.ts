@@ -11,7 +11,7 @@ import { Turnstile } from './turnstile.js';
 export const MAX_OWN_STREAMS = 256;
 /** Only so many make a chunk at once, so that a round of the scheduler stays short for other requests. */
 const MAX_MAKING = 4;
-const CHUNKS_PER_TURN = 32;
+const CHUNKS_PER_TIME_SLICE = 32;
 /** A client may pause for this long, and for the shorter time while other streams wait. */
 const STALL_MS = 60_000;
 const CONTENDED_STALL_MS = 5_000;
@@ -47,7 +47,7 @@ export class Streams {
     private readonly scheduler: Scheduler,
     private readonly cell: { readonly state: { readonly discardedBytes: number } },
   ) {
-    this.#turnstile = new Turnstile(host.clock, CHUNKS_PER_TURN);
+    this.#turnstile = new Turnstile(host.clock, CHUNKS_PER_TIME_SLICE);
   }
 
   get discardedBytes(): number {

@@ -1,4 +1,4 @@
-/** Spreads many small steps over turns of the event loop. It counts them, because their cost is in what they lead to. */
+/** Spreads many small steps over time slices. It counts them, because their cost is in what they lead to. */
 import type { Clock } from '../../../base/clock.js';
 
 export class Turnstile {
@@ -7,13 +7,13 @@ export class Turnstile {
 
   constructor(
     private readonly clock: Clock,
-    private readonly perTurn: number,
+    private readonly perTimeSlice: number,
   ) {}
 
-  /** Calls `step` now if this turn has room, and otherwise in order. A step that already waits keeps its place. */
+  /** Calls `step` now if this time slice has room, and otherwise in order. A step that already waits keeps its place. */
   enter(step: () => void): void {
-    if (this.#passed >= this.perTurn) return void this.#waiting.add(step);
-    if (this.#passed++ === 0) this.clock.after(0, () => this.#nextTurn());
+    if (this.#passed >= this.perTimeSlice) return void this.#waiting.add(step);
+    if (this.#passed++ === 0) this.clock.after(0, () => this.#nextTimeSlice());
     this.#waiting.delete(step);
     step();
   }
@@ -26,10 +26,10 @@ export class Turnstile {
     this.#waiting.delete(step);
   }
 
-  #nextTurn(): void {
+  #nextTimeSlice(): void {
     this.#passed = 0;
     for (const step of this.#waiting) {
-      if (this.#passed >= this.perTurn) return;
+      if (this.#passed >= this.perTimeSlice) return;
       this.enter(step);
     }
   }

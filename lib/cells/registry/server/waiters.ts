@@ -8,8 +8,8 @@ import { Turnstile } from './turnstile.js';
 /** The part of the state on which a read depends. */
 export type Watch = { readonly key: string } | { readonly prefix: string } | { readonly topics: readonly Topic[] };
 
-/** The cell's heartbeats get a turn after this many queries have been answered. */
-export const WAKES_PER_TURN = 100;
+/** A time slice ends after this many queries have been answered, so that the cell's heartbeats can run. */
+export const WAKES_PER_TIME_SLICE = 100;
 
 type Wake = () => void;
 
@@ -32,7 +32,7 @@ export class Waiters {
   readonly #turnstile: Turnstile;
 
   constructor(clock: Clock) {
-    this.#turnstile = new Turnstile(clock, WAKES_PER_TURN);
+    this.#turnstile = new Turnstile(clock, WAKES_PER_TIME_SLICE);
   }
 
   get size(): number {
@@ -79,7 +79,7 @@ export class Waiters {
     for (const wake of [...this.#all.keys()]) this.wakeSoon(wake);
   }
 
-  /** Wakes it now, or in a later turn if this one has woken enough. */
+  /** Wakes it now, or in a later time slice if this one has woken enough. */
   wakeSoon(wake: Wake): void {
     const waiter = this.#all.get(wake);
     if (waiter?.unlink === undefined) return;

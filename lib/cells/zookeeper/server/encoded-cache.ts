@@ -6,7 +6,7 @@ const MAX_BYTES = 32 << 20;
 /** The bookkeeping of one encoding and its version. */
 const ENCODING_BYTES = 100;
 
-/** Fields that are encoded in slices, by whichever reader has its turn. */
+/** Fields that are encoded in slices, by whichever reader is being served. */
 export class Encoding {
   #state: Sliced<Buffer> | Buffer;
   #failure: unknown;

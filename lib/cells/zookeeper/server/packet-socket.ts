@@ -97,7 +97,7 @@ export class PacketSocket implements Runnable, Holder {
     });
     this.#splitter = new PacketSplitter(context.settings.maxPacketBytes);
     socket.setNoDelay(true);
-    // A client may close its side while its last request waits for its turn, as `echo srvr | nc` does.
+    // A client may close its side while its last request waits for a time slice, as `echo srvr | nc` does.
     socket.allowHalfOpen = true;
     socket.on('data', (chunk: Buffer) => this.#receive(chunk));
     socket.on('end', () => {
@@ -168,7 +168,7 @@ export class PacketSocket implements Runnable, Holder {
   }
 
   /**
-   * Sends one packet before any later one. It is encoded when this connection has its turn.
+   * Sends one packet before any later one. It is encoded in this connection's time slice.
    * @param size about how much memory that takes
    */
   sendInSlices(parts: Sliced<readonly Buffer[]>, size: number): void {
@@ -185,7 +185,7 @@ export class PacketSocket implements Runnable, Holder {
     this.#work = work;
   }
 
-  /** Sends watch events before any later packet. They are encoded when this connection has its turn. */
+  /** Sends watch events before any later packet. They are encoded in this connection's time slice. */
   notify(notifications: Notifications): void {
     const packets = notifications.reduce((sum, { length }) => sum + length, 0);
     if (!this.#admit(packets)) return;

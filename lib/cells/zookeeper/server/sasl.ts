@@ -30,8 +30,8 @@ export class SaslLogin {
   }
 
   /**
-   * Resolves with undefined if the login has failed, and logs why. After many failures, it waits for its turn, and
-   * resolves with `limited` if that does not come.
+   * Resolves with undefined if the login has failed, and logs why. After many failures, it waits in a queue, and
+   * resolves with `limited` if it does not reach the front.
    * @param maxDelayMs how long a refusal may be delayed
    */
   async step(token: Uint8Array, maxDelayMs: number): Promise<SaslStep | 'limited' | undefined> {

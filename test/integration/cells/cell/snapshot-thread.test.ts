@@ -76,7 +76,7 @@ test('the worker waits for the serving thread after each part', async ({ scene }
   scene.afterwards(() => emit.mockRestore());
   await (await cellOf(scene, PROGRAM)).check(new Latch());
   const messages = emit.mock.calls.flatMap(([event, message]) => (event === 'message' ? [message.is] : []));
-  expect(messages.join(' ')).toMatch(/turn turn (turn )*piece/);
+  expect(messages.join(' ')).toMatch(/slice slice (slice )*piece/);
 });
 
 test('failing snapshot writes are reported as errors of the table, and only they are repeated', async ({ scene }) => {

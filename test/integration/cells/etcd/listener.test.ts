@@ -505,7 +505,7 @@ describe('bad and slow clients', () => {
     expect(warnings).toContain('backlog');
   });
 
-  test('a herd of lists that is released at once takes many turns of the event loop', async () => {
+  test('a herd of lists that is released at once takes many time slices', async () => {
     const calls: UnaryCall<RangeResponse>[] = [];
     const { session, pass } = await start({ range: (_, one) => void calls.push(one) });
     const results = [session(), session()].flatMap((client) =>

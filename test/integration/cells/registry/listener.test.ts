@@ -108,7 +108,7 @@ test('at shutdown it finishes the requests in flight, and tells their clients to
   await drained;
 });
 
-test('a burst of requests is handled over many turns of the event loop, and a small one overtakes it', async () => {
+test('a burst of requests is handled over many time slices, and a small one overtakes it', async () => {
   const work = workPerTurn(1);
   const host = { address: '127.0.0.1', leaseMs: 3_000, clock: work.clock, warn: expect.fail, report: expect.fail };
   const listener = new Listener(host as never, 100);

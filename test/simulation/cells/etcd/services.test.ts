@@ -333,7 +333,7 @@ describe('locks and elections', () => {
     expect(['n/1', 'n/2', 'n/3'].filter((one) => cell.state.get(one))).toEqual(['n/1']);
   });
 
-  test('a waiter looks at the queue in its own turn, and not while a command is applied', () => {
+  test('a waiter looks at the queue in its own time slice, and not while a command is applied', () => {
     const { waiter, apply, syncs, settle } = contended('lock');
     waiter.stopReading();
     apply({ do: 'revoke', id: '1' });
@@ -352,7 +352,7 @@ describe('locks and elections', () => {
     expect(betweenSlices).toEqual([]);
   });
 
-  test('a lock is not granted if its lease has ended before its first turn', () => {
+  test('a lock is not granted if its lease has ended before its first time slice', () => {
     const { apply, start, settle } = steppedApi();
     apply({ do: 'grant', id: '1', ttl: 60 });
     const call = start('lock', { name, lease: 1 });
@@ -362,7 +362,7 @@ describe('locks and elections', () => {
     expect([call.read(), call.error?.message]).toEqual([[], 'mutex: session is expired']);
   });
 
-  test('a holder that asks again and gives up before its turn keeps the lock', () => {
+  test('a holder that asks again and gives up before its time slice keeps the lock', () => {
     const { start, settle, cell } = contended('lock');
     const again = start('lock', { name, lease: 1 });
     again.stopReading();

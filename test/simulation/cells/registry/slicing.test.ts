@@ -1,4 +1,4 @@
-/** No request and no background job does work in one turn of the event loop that grows with the state. */
+/** No request and no background job does work in one time slice that grows with the state. */
 
 import { expect, onTestFinished, test } from 'vitest';
 import { Prober } from '../../../../lib/cells/registry/checks/prober.js';
@@ -11,7 +11,7 @@ import { until } from '../../../support/until.js';
 import { workPerTurn } from '../../../support/work-per-turn.js';
 
 const COUNT = 3_000;
-/** A turn of the scheduler is 250 units. */
+/** A time slice of the scheduler is 250 units. */
 const UNITS_PER_MS = 25;
 
 /** Each read of these fields is a unit of work. Every path reads one of them for each record that it visits. */
@@ -99,7 +99,7 @@ test('a transaction that reads a tree runs in slices', async () => {
   expect(most).toBeLessThan(COUNT / 2);
 });
 
-test('different lists share the budget of a turn, and a small read overtakes them', async () => {
+test('different lists share the budget of a time slice, and a small read overtakes them', async () => {
   const { work, send } = start();
   const done: string[] = [];
   const read = (path: string) => send(`/v1/${path}`).then(() => done.push(path));
@@ -109,7 +109,7 @@ test('different lists share the budget of a turn, and a small read overtakes the
   expect(done[0]).toBe('kv/dir/1');
 });
 
-test('readers of one list share its encoding, and get it over many turns', async () => {
+test('readers of one list share its encoding, and get it over many time slices', async () => {
   const { work, send } = start();
   const read = async () => (await send('/v1/kv/dir?recurse')).arrayBuffer();
   const { total } = await work.measure(() => Promise.all(Array.from({ length: 50 }, read)));
@@ -145,27 +145,30 @@ test("the index of a prefix is found in slices once, and after a write by visiti
   expect([second.result, second.total < 200]).toEqual([`${keys.index}`, true]);
 });
 
-test.each(['a change', 'their timeout', 'one sync'])('queries are answered over many turns after %s', async (cause) => {
-  const small = registry.create();
-  const { work, context, run } = start(small);
-  const synced: (() => void)[] = [];
-  context.cell.sync = (done) => void synced.push(done);
-  const query = {
-    index: cause === 'one sync' ? undefined : 1,
-    waitMs: cause === 'their timeout' ? 1 : 60_000,
-    consistency: cause === 'one sync' ? 'default' : 'stale',
-  } as const;
-  const { total, most } = await work.measure(async () => {
-    const call = { onAbort() {} } as never;
-    const answers = Array.from({ length: COUNT }, () => context.query({ key: 'a' }, query, call, () => work.count()));
-    if (cause === 'their timeout') work.count(UNITS_PER_MS);
-    else run(setKey('a'));
-    while (synced.length > 0) synced.shift()!();
-    await Promise.all(answers);
-  });
-  expect(total).toBeGreaterThanOrEqual(COUNT);
-  expect(most).toBeLessThan(250);
-});
+test.each(['a change', 'their timeout', 'one sync'])(
+  'queries are answered over many time slices after %s',
+  async (cause) => {
+    const small = registry.create();
+    const { work, context, run } = start(small);
+    const synced: (() => void)[] = [];
+    context.cell.sync = (done) => void synced.push(done);
+    const query = {
+      index: cause === 'one sync' ? undefined : 1,
+      waitMs: cause === 'their timeout' ? 1 : 60_000,
+      consistency: cause === 'one sync' ? 'default' : 'stale',
+    } as const;
+    const { total, most } = await work.measure(async () => {
+      const call = { onAbort() {} } as never;
+      const answers = Array.from({ length: COUNT }, () => context.query({ key: 'a' }, query, call, () => work.count()));
+      if (cause === 'their timeout') work.count(UNITS_PER_MS);
+      else run(setKey('a'));
+      while (synced.length > 0) synced.shift()!();
+      await Promise.all(answers);
+    });
+    expect(total).toBeGreaterThanOrEqual(COUNT);
+    expect(most).toBeLessThan(250);
+  },
+);
 
 test('the metrics visit no service, and count sessions in slices', async () => {
   const { work, context } = start();

@@ -131,7 +131,7 @@ export const WAKING = [
       await on.until('the next one leads', () => leader() !== undefined);
       // Only the first standby to be woken skips the read.
       if (requests.get(leader()!)![0] !== 'acquire applied')
-        on.checker.violated(`${leader()!.id} waited for the turn of a candidate that had crashed`);
+        on.checker.violated(`${leader()!.id} waited behind a candidate that had crashed`);
     }
   }),
 

@@ -110,7 +110,7 @@ class HttpClient {
   }
 }
 
-/** Waits between its requests, and keeps its turn with the headers of the HTTP API. */
+/** Waits between its requests, and keeps its place in the queue with the headers of the HTTP API. */
 class ShortPoller extends HttpClient implements Caller {
   readonly kind = 'short requests';
 

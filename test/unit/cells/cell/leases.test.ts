@@ -75,7 +75,7 @@ class OneGateway implements LeaseCell<LeaseTable> {
 }
 
 describe('the keeper', () => {
-  test.each([1, 2, 3])('gateway %i expires a lease after its TTL, 1 percent and its turn', async (gateway) => {
+  test.each([1, 2, 3])('gateway %i expires a lease after its TTL, 1 percent and its stagger delay', async (gateway) => {
     const on = Object.assign(new OneGateway(), { gateway });
     on.state.grant('a', 20_000, 0);
     await on.pass(15_000);

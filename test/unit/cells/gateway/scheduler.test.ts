@@ -40,7 +40,7 @@ test('a job runs at once while there is time', () => {
   expect(setUp().start(4, 1).left).toBe(0);
 });
 
-test('all jobs share one budget per turn of the event loop', async () => {
+test('all jobs share one budget per time slice', async () => {
   const { time, start, finish } = setUp();
   const herd = Array.from({ length: 200 }, () => start(2, 2));
   expect(time.mono).toBe(4);

@@ -14,14 +14,14 @@ function setUp() {
   return { work, scheduler, items, order };
 }
 
-test('work that runs at once falls into one turn', async () => {
+test('work that runs at once falls into one time slice', async () => {
   const { work, items, order } = setUp();
   const { total, most } = await work.measure(() => runAtOnce(sortInSlices(items, order)));
   expect(most).toBe(total);
   expect(total).toBeGreaterThan(200_000);
 });
 
-test('parallel sorts are stable, and share the budget of a turn', async () => {
+test('parallel sorts are stable, and share the budget of a time slice', async () => {
   const { work, scheduler, items, order } = setUp();
   const sort = () => runInSlices(scheduler, sortInSlices(items, order));
   const { result, most } = await work.measure(() => Promise.all([sort(), sort(), sort()]));

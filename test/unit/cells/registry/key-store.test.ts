@@ -63,7 +63,7 @@ test('a change of a key wakes the queries of exactly its prefixes, also at the e
   }
 });
 
-test('many queries are woken in turns, so that heartbeats run in between', async () => {
+test('many queries are woken in time slices, so that heartbeats run in between', async () => {
   const { clock, pass } = manualClock();
   const waiters = new Waiters(clock);
   let woken = 0;

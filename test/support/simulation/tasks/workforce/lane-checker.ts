@@ -10,7 +10,7 @@ export interface Holder {
 
 interface Sample {
   /** How many steps the process had run. */
-  readonly turns: number;
+  readonly eventCount: number;
   readonly lanes: readonly number[];
   /** The sample stays valid until then. Near the end of the membership lease, sampling itself can end it. */
   readonly until: number;
@@ -29,7 +29,7 @@ export class LaneChecker {
     let isMore = false;
     for (const node of this.world.workers) {
       const before = this.#samples.get(node);
-      if (before?.turns === node.machine.turns && this.world.world.now < before.until) continue;
+      if (before?.eventCount === node.machine.eventCount && this.world.world.now < before.until) continue;
       const lanes = this.#sample(node);
       isMore ||= lanes.some((lane) => !before?.lanes.includes(lane));
     }
@@ -41,7 +41,7 @@ export class LaneChecker {
     const lanes = machine.alive && worker !== undefined ? worker.lanes : [];
     const leftMs = lanes.length === 0 ? Number.POSITIVE_INFINITY : membership!.remainingMs();
     const until = this.world.world.now + (leftMs > LEASE_MS / 2 ? leftMs / 4 : 0);
-    this.#samples.set(node, { turns: machine.turns, lanes, until });
+    this.#samples.set(node, { eventCount: machine.eventCount, lanes, until });
     return lanes;
   }
 

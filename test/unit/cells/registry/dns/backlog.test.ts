@@ -4,7 +4,7 @@ import { Backlog, MAX_WAITING_DATAGRAMS } from '../../../../../lib/cells/registr
 import { until } from '../../../../support/until.js';
 import { workPerTurn } from '../../../../support/work-per-turn.js';
 
-test('a flood of datagrams is answered over many turns, and what exceeds the limit is dropped', async () => {
+test('a flood of datagrams is answered over many time slices, and what exceeds the limit is dropped', async () => {
   const work = workPerTurn(10);
   const backlog = new Backlog(new Scheduler(work.clock, () => expect.fail()));
   const { most, total } = await work.measure(async () => {

@@ -71,7 +71,7 @@ test('a client that reads nothing is answered no further', async () => {
   await until('the other responses', () => count === 500);
 });
 
-test('many queries at once are answered over many turns', async () => {
+test('many queries at once are answered over many time slices', async () => {
   const work = workPerTurn(10);
   const socket = setUp(work.clock.now, work.count).connect();
   const { most } = await work.measure(async () => {
