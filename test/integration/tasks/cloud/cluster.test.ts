@@ -319,6 +319,20 @@ test.each([
   expect(found).toHaveLength(warnings);
 });
 
+test.each([
+  [200_000, 60, 'by default, or raise `registrarTimeout`\\.'],
+  [300_000, 60, 'by default\\.'],
+  [300_000, 900, 'by default\\.'],
+])(
+  'with a lease of %i ms and a timeout of %i s, a longer timeout is advised only if it can help',
+  (leaseMs, timeoutS, advice) => {
+    const stack = makeStack();
+    const registrarTimeout = Duration.seconds(timeoutS);
+    new TenureCluster(stack, 'Shop', { cluster: 'shop', leaseMs, registrarTimeout, monitoring: false });
+    Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp(`may never expire a member.*${advice}`));
+  },
+);
+
 test('as in the CDK, a timeout may exceed 15 minutes', () => {
   const stack = makeStack();
   const timeout = Duration.minutes(30);
