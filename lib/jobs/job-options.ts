@@ -27,7 +27,7 @@ export interface RunOptions {
    * Fails a try that takes longer than this, and aborts its `leadership.signal`. Default: no limit.
    *
    * Tenure then waits for the job for up to `drainMs` and one lease. If the job returns in that time and has never
-   * looked at its lease, for example at `leadership.signal`, it cannot have stopped early, so the try counts as
+   * checked its lease, for example through `leadership.signal`, it cannot have stopped early, so the try counts as
    * completed. A job that takes even longer is left behind, so that later firings run.
    */
   readonly timeoutMs?: number | undefined;

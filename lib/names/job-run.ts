@@ -8,7 +8,7 @@ export interface JobRun {
   readonly try?: number | undefined;
   /** The term, which was the try's fencing token. */
   readonly term?: number | undefined;
-  /** The id of the candidate that made the try. A try of release 0.4 has neither this nor the next three. */
+  /** The id of the candidate that made the try. An old record may have neither this nor the next three. */
   readonly host?: string | undefined;
   /** When the try started. */
   readonly startedAt?: number | undefined;
