@@ -10,11 +10,12 @@ const code = (text) => `\`${text}\``;
 /** The names as code in a sentence: `a`, `b` and `c`. */
 export const namesOf = (fields) => new Intl.ListFormat('en-GB').format(fields.map(({ name }) => code(name)));
 
-/** The properties of an interface, a class or a type alias. The required ones come first. */
+/** The properties of an interface, a class or a type alias. The required ones come first, and the trace context last. */
 export function fieldsOf(it) {
   const all = it.type ? propertiesOf(it.type) : it.children;
   const fields = all.filter((child) => child.kindOf(ReflectionKind.Property | ReflectionKind.Accessor));
-  return [...fields.filter(({ flags }) => !flags.isOptional), ...fields.filter(({ flags }) => flags.isOptional)];
+  const orderOf = ({ flags, name }) => Number(flags.isOptional) + Number(['traceparent', 'tracestate'].includes(name));
+  return fields.toSorted((one, other) => orderOf(one) - orderOf(other));
 }
 
 function propertiesOf(type) {

@@ -47,7 +47,7 @@ class _Acquisition:
                 self.failure = error  # the outcome is unknown, so the attempt stays the same
                 backoff.failed(error)
                 self._stop.wait(min(backoff.delay_s(), self.left_s()))
-            if self.left_s() == 0 and (is_last_try or not self._has_turn()):
+            if self.left_s() == 0 and (is_last_try or not self._is_queued()):
                 break
         return None
 
@@ -97,7 +97,7 @@ class _Acquisition:
         self._watch.saw(self.office["version"])
         self._retry_after_s = max(0.01, refusal.get("retryAfterMs", math.inf) / 1000)
 
-    def _has_turn(self) -> bool:
+    def _is_queued(self) -> bool:
         """Whether the last request was answered with `Held`, so that one more must end the wait."""
         return self._retry_after_s > 0
 
