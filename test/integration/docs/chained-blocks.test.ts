@@ -8,6 +8,7 @@ import { codeAt } from '../../support/markers.mjs';
 
 const PROGRAMS = [
   'tenure',
+  'npm',
   'npx',
   'cdk',
   'aws',
@@ -51,6 +52,13 @@ describe.each([
   'enable-etcd-users',
   'invoke-locally',
   'register-and-resolve',
+  'readme-deploy-lambda',
+  'readme-deploy-demo',
+  'deploy-lambda-election',
+  'deploy-demo-app',
+  'deploy-scheduled-job',
+  'plan-account-run',
+  'run-account-contract',
 ])('%s', (marker) => {
   const block = codeAt(marker);
   const variables = [...new Set(block.match(/(?<=\$\{?)[A-Z_]+/g))];

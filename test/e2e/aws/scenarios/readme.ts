@@ -23,7 +23,11 @@ const TURN_LIMIT_MS = 60_000;
 
 type Outputs = Readonly<Record<string, string>>;
 
-const linesIn = (section: string): string[] => commandsIn(section).flatMap((block) => block.trim().split('\n'));
+/** The commands of a section's blocks, without the `&&` that chains each to the next. */
+const linesIn = (section: string): string[] =>
+  commandsIn(section)
+    .flatMap((block) => block.trim().split('\n'))
+    .map((line) => line.replace(/ &&(?= *(#|$))/, ''));
 
 /** The outputs, as `cdk deploy` prints them. */
 function outputsIn(printed: string): Outputs {
