@@ -5,7 +5,7 @@
 #
 # It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
 # the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command's
-# process group gets TERM, then the rest of its session, and all get KILL at the end of the lease.
+# process group gets TERM. So does the rest of its session, unless the command handles TERM. All get KILL at the end of the lease.
 # After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
 # TENURE_FENCE is an item for TransactWriteItems, as JSON. Send such transactions one at a time, and repeat one that only
 # TransactionConflict has cancelled. The lease API's transient errors are reported, and retried with a backoff.
@@ -220,20 +220,21 @@ while kill_session; has_leftovers; do sleep 0.2; done' guard $$ "$command" >/dev
 guard=$!
 trap '' TSTP # it would stop the heartbeats, but not the command
 next_mono=$((stamp_mono + renew_ms))
-asked= asked_others= exited= killed=
+asked= owes_term= exited= killed=
 while :; do
   elapsed
   kill -0 "$command" 2>/dev/null || exited=${exited:-$mono}
   [ -z "$exited" ] || has_leftovers || break
   if [ -z "$why" ] && [ "$age" -ge $((hold_ms - step_down_ms)) ]; then why=expired; fi
   if [ -n "$why" ] && [ -z "$asked" ]; then
+    # A command that handles TERM passes it on, and a second one would cut its children's graceful stop short.
+    grep -q '^SigCgt:.*[4-7c-f]...$' "/proc/$command/status" 2>/dev/null || owes_term=yes
     signal_command TERM
     asked=$mono
   fi
-  # Until its own group has ended, the command may pass the signal on, and a second one would cut a graceful stop short.
-  if [ -n "$asked" ] && [ -n "$exited" ] && [ -z "$asked_others" ] && ! live_groups | grep -qx "$command"; then
+  if [ -n "$owes_term" ] && [ -n "$exited" ] && ! live_groups | grep -qx "$command"; then
     signal_groups TERM
-    asked_others=yes
+    owes_term=
   fi
   if [ "$age" -ge "$hold_ms" ]; then kill_session; fi
   if [ -n "$exited" ] && [ $((mono - exited)) -ge $drain_ms ]; then

@@ -85,9 +85,12 @@ describe('stopping a command', () => {
     expect([group.isAlive(), statOf(child)?.isZombie]).toEqual([false, false]);
   });
 
-  test('lets a wrapper pass the signal on to its child, and sends none itself', ON_LINUX, async () => {
-    const child = `sh -c 'trap "echo TERM" TERM; trap "echo USR1; exit" USR1; echo; while :; do sleep 0.05; done'`;
-    const { group } = groupOf(['bash', '-c', `set -m; trap 'sleep 0.3; kill -USR1 $!' TERM; ${child} & wait; wait`]);
+  test.for([
+    ['waits for it', 'sleep 0.3; kill -USR1 $!; wait'],
+    ['exits at once', 'kill -USR1 $!; exit'],
+  ])('sends no signal to the child of a wrapper that tells it to stop, and %s', ON_LINUX, async ([, onTerm]) => {
+    const child = `sh -c 'trap "echo TERM" TERM; trap "sleep 0.3; echo USR1; exit" USR1; echo; while :; do sleep 0.05; done'`;
+    const { group } = groupOf(['bash', '-c', `set -m; trap '${onTerm}' TERM; ${child} & wait`]);
     group.start();
     await once(group.piped.stdout, 'readable');
     const [isKilled, output] = await Promise.all([group.end(60_000), text(group.piped.stdout)]);

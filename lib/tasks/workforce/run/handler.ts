@@ -20,7 +20,7 @@ export interface Task<Payload = unknown> extends TraceContext {
    * destructuring or spreading the task, is taken to have finished when it returns.
    */
   readonly signal: AbortSignal;
-  /** Protects your writes against a paused worker that does not know that it has lost the task. */
+  /** Protects your writes against a stalled worker that does not know that it has lost the task. */
   readonly fence: TaskFence;
   /**
    * For how many ms this worker is guaranteed to own the task without another read of the table. Like an aborted

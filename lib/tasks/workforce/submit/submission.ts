@@ -37,7 +37,7 @@ export interface SubmitOptions extends TraceContext {
    * Replaces the task that has this key, if it has ended or is waiting. A running task is never replaced. Default `false`.
    */
   readonly replace?: boolean | undefined;
-  /** Tasks of one group run concurrently, on any worker with a free slot, unless they are `ordered`. Default: no group. */
+  /** Tasks of one group run concurrently, on any worker with a free task slot, unless they are `ordered`. Default: no group. */
   readonly group?: string | undefined;
   /**
    * Starts the task only after all earlier ordered tasks of its group have ended. Requires `group`, and cannot be
