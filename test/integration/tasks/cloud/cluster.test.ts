@@ -320,9 +320,8 @@ test.each([
 });
 
 test.each([
-  [200_000, 60, 'by default, or raise `registrarTimeout`\\.'],
-  [300_000, 60, 'by default\\.'],
-  [300_000, 900, 'by default\\.'],
+  [300_000, 900, 'by default, or raise `registrarTimeout`\\.'],
+  [600_000, 900, 'by default\\.'],
 ])(
   'with a lease of %i ms and a timeout of %i s, a longer timeout is advised only if it can help',
   (leaseMs, timeoutS, advice) => {
