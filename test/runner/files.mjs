@@ -64,7 +64,16 @@ export const TESTS = {
   releases: [
     'robustness/mixed-',
     'robustness/outcomes/mixed-',
-    ...under('compat', 'checkpoint', 'container-run', 'held-run', 'mixed-lanes', 'mixed-pause', 'rotation', 'waiter-hint'),
+    ...under(
+      'compat',
+      'checkpoint',
+      'container-run',
+      'held-run',
+      'mixed-lanes',
+      'mixed-pause',
+      'rotation',
+      'waiter-hint',
+    ),
   ],
   outcomes: ['robustness/outcomes/'],
 };
