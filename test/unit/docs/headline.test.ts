@@ -9,6 +9,7 @@ import { sectionOf, tableAt } from '../../support/markers.mjs';
 const RESULTS: Results = JSON.parse(read('bench/results.json'));
 
 test('the short table of failover times', () => {
+  expect(RESULTS.failover?.defaults, 'the rows of servers').toBeDefined();
   expect(tableAt('failover-times')).toBe(headline(RESULTS).trim());
 });
 
