@@ -49,7 +49,12 @@ export const TASK_FAILURE_MUTANTS: readonly Mutant[] = [
     number: 495,
     name: 'a result that cannot be stored is a failed try',
     breaks: 'it ran once',
-    patches: [claim('const { message, cause } =', 'return this.#retry(error, undefined); const { message, cause } =')],
+    patches: [
+      claim(
+        'const { message, cause } =',
+        "return this.#record({ ending: { is: 'threw', error } }); const { message, cause } =",
+      ),
+    ],
     by: { scenario: 'a handler returns a value that cannot be stored' },
   },
   {
