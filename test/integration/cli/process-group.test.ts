@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { symlinkSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { describe, expect, onTestFinished } from 'vitest';
+import { describe, expect, type TestContext } from 'vitest';
 import { statOf } from '../../../lib/base/proc.js';
 import { ProcessGroup } from '../../../lib/cli/process/process-group.js';
 import { signalProcess } from '../../../lib/cli/process/session.js';
@@ -12,7 +12,14 @@ import { ON_LINUX } from '../../support/skips.js';
 import { until } from '../../support/until.js';
 import { test } from './cli.js';
 
-function groupOf(command: readonly string[], env: NodeJS.ProcessEnv = { PATH: process.env.PATH }) {
+type OnFinished = TestContext['onTestFinished'];
+
+/** It takes the test's own hook, because the global one cannot tell which of several running tests has called it. */
+function groupOf(
+  onTestFinished: OnFinished,
+  command: readonly string[],
+  env: NodeJS.ProcessEnv = { PATH: process.env.PATH },
+) {
   const warnings: string[] = [];
   const group = new ProcessGroup(command, env, (sentence) => warnings.push(sentence), 'pipe');
   onTestFinished(() => group.signal('SIGKILL'));
@@ -31,11 +38,11 @@ describe('the environment', () => {
 
   test.for(['node', 'day=1'])(
     'reaches a program called %s whole, with no process in between',
-    async (name, { cli }) => {
+    async (name, { cli, onTestFinished }) => {
       symlinkSync(process.execPath, cli.file(name));
       const print = 'JSON.stringify({ env: process.env, pid: process.pid, args: process.argv.slice(1) })';
       const args = ['a=b c', '', '$PLAIN'];
-      const { group } = groupOf([cli.file(name), '-p', print, ...args], GIVEN);
+      const { group } = groupOf(onTestFinished, [cli.file(name), '-p', print, ...args], GIVEN);
       group.start();
       const output = await text(group.piped.stdout);
       expect(JSON.parse(output)).toMatchObject({ env: { ...GIVEN, PWD: process.cwd() }, pid: group.pid, args });
@@ -43,8 +50,8 @@ describe('the environment', () => {
     },
   );
 
-  test('has no value in the process list', ON_LINUX, async () => {
-    const { group } = groupOf(['true'], GIVEN);
+  test('has no value in the process list', ON_LINUX, async ({ onTestFinished }) => {
+    const { group } = groupOf(onTestFinished, ['true'], GIVEN);
     await until('the shell', () => argumentsOf(group.pid).includes('true'));
     expect(argumentsOf(group.pid).join(' ')).not.toContain('secret');
   });
@@ -58,9 +65,9 @@ describe('the environment', () => {
 
 describe('stopping a command', () => {
   /** A script that starts one child under `timeout`, and one in a session of its own. */
-  async function withChildren() {
+  async function withChildren(onTestFinished: OnFinished) {
     const child = `sh -c 'echo $$; exec sleep 1000'`;
-    const { group } = groupOf(['sh', '-c', `setsid ${child} >&2 & timeout 1000 ${child}; :`]);
+    const { group } = groupOf(onTestFinished, ['sh', '-c', `setsid ${child} >&2 & timeout 1000 ${child}; :`]);
     group.start();
     const pidOn = async (stream) => Number(await once(stream, 'data'));
     const [timed, daemon] = await Promise.all([pidOn(group.piped.stdout), pidOn(group.piped.stderr)]);
@@ -68,14 +75,22 @@ describe('stopping a command', () => {
     return { group, running: () => [timed, daemon].map((pid) => statOf(pid)?.isZombie === false) };
   }
 
-  test.for([0, 60_000])('ends a child under `timeout`, but no daemon (grace period %i ms)', ON_LINUX, async (ms) => {
-    const { group, running } = await withChildren();
-    await group.end(ms);
-    expect(running()).toEqual([false, true]);
-  });
+  test.for([0, 60_000])(
+    'ends a child under `timeout`, but no daemon (grace period %i ms)',
+    ON_LINUX,
+    async (ms, { onTestFinished }) => {
+      const { group, running } = await withChildren(onTestFinished);
+      await group.end(ms);
+      expect(running()).toEqual([false, true]);
+    },
+  );
 
-  test('leaves such a child alone if the command succeeds by itself', ON_LINUX, async () => {
-    const { group } = groupOf(['sh', '-c', `timeout 1000 sh -c 'echo $$; exec sleep 1000' & read -r _`]);
+  test('leaves such a child alone if the command succeeds by itself', ON_LINUX, async ({ onTestFinished }) => {
+    const { group } = groupOf(onTestFinished, [
+      'sh',
+      '-c',
+      `timeout 1000 sh -c 'echo $$; exec sleep 1000' & read -r _`,
+    ]);
     group.start();
     const child = Number(await once(group.piped.stdout, 'data'));
     onTestFinished(() => void signalProcess(child, 'SIGKILL'));
@@ -88,24 +103,28 @@ describe('stopping a command', () => {
   test.for([
     ['waits for it', 'sleep 0.3; kill -USR1 $!; wait'],
     ['exits at once', 'kill -USR1 $!; exit'],
-  ])('sends no signal to the child of a wrapper that tells it to stop, and %s', ON_LINUX, async ([, onTerm]) => {
-    const child = `sh -c 'trap "echo TERM" TERM; trap "sleep 0.3; echo USR1; exit" USR1; echo; while :; do sleep 0.05; done'`;
-    const { group } = groupOf(['bash', '-c', `set -m; trap '${onTerm}' TERM; ${child} & wait`]);
-    group.start();
-    await once(group.piped.stdout, 'readable');
-    const [isKilled, output] = await Promise.all([group.end(60_000), text(group.piped.stdout)]);
-    expect([isKilled, output.trim()]).toEqual([false, 'USR1']);
-  });
+  ])(
+    'sends no signal to the child of a wrapper that tells it to stop, and %s',
+    ON_LINUX,
+    async ([, onTerm], { onTestFinished }) => {
+      const child = `sh -c 'trap "echo TERM" TERM; trap "sleep 0.3; echo USR1; exit" USR1; echo; while :; do sleep 0.05; done'`;
+      const { group } = groupOf(onTestFinished, ['bash', '-c', `set -m; trap '${onTerm}' TERM; ${child} & wait`]);
+      group.start();
+      await once(group.piped.stdout, 'readable');
+      const [isKilled, output] = await Promise.all([group.end(60_000), text(group.piped.stdout)]);
+      expect([isKilled, output.trim()]).toEqual([false, 'USR1']);
+    },
+  );
 
-  test('finds that child after the command has been killed', ON_LINUX, async () => {
-    const { group } = await withChildren();
+  test('finds that child after the command has been killed', ON_LINUX, async ({ onTestFinished }) => {
+    const { group } = await withChildren(onTestFinished);
     group.signalCommand('SIGKILL');
     await group.ended;
     expect(group.isAlive()).toBe(true);
   });
 
-  test('warns once if a process outlives it and must be killed', async () => {
-    const { group, warnings } = groupOf(['sh', '-c', `(trap '' TERM; echo; exec sleep 1000) & wait`]);
+  test('warns once if a process outlives it and must be killed', async ({ onTestFinished }) => {
+    const { group, warnings } = groupOf(onTestFinished, ['sh', '-c', `(trap '' TERM; echo; exec sleep 1000) & wait`]);
     group.start();
     await once(group.piped.stdout, 'data');
     group.signal('SIGTERM');
@@ -115,11 +134,14 @@ describe('stopping a command', () => {
     expect(warnings).toEqual([expect.stringContaining('left processes')]);
   });
 
-  test.for([0, 60_000])('with a grace period of %i ms is silent if its children end with it', async (graceMs) => {
-    const { group, warnings } = groupOf(['sh', '-c', 'sleep 1000 & echo; wait']);
-    group.start();
-    await once(group.piped.stdout, 'data');
-    await group.end(graceMs);
-    expect(warnings).toEqual([]);
-  });
+  test.for([0, 60_000])(
+    'with a grace period of %i ms is silent if its children end with it',
+    async (graceMs, { onTestFinished }) => {
+      const { group, warnings } = groupOf(onTestFinished, ['sh', '-c', 'sleep 1000 & echo; wait']);
+      group.start();
+      await once(group.piped.stdout, 'data');
+      await group.end(graceMs);
+      expect(warnings).toEqual([]);
+    },
+  );
 });

@@ -33,12 +33,15 @@ export interface Conditions extends Pick<RulesOptions, 'policy' | 'provisioned'>
 }
 
 export class Account {
-  readonly engine = inject('engines').main.endpoint;
-  readonly client = engineClient(this.engine);
+  readonly client: ReturnType<typeof engineClient>;
   readonly table = `doctor-${randomBytes(6).toString('hex')}`;
   readonly tasksTable = `${this.table}-work`;
   readonly requests: RuledRequest[] = [];
   readonly cleanups: (() => unknown)[] = [];
+
+  constructor(readonly engine = inject('engines').main.endpoint) {
+    this.client = engineClient(engine);
+  }
 
   /** The stream is only described, because a real one slows DynamoDB Local for all later tests. */
   async createTables({ tasks = false } = {}): Promise<void> {

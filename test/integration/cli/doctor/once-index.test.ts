@@ -3,12 +3,13 @@ import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import { parse as parseHcl } from '@cdktf/hcl2json';
 import { expect } from 'vitest';
 import { createTable } from '../../../../lib/dynamo/table.js';
+import { launchEngine } from '../../../../lib/local/engine/engine.js';
 import { ONCE_INDEX, tableSchema } from '../../../../lib/names/tables.js';
 import { Once } from '../../../../lib/recipes/index.js';
 import { describedAs } from '../../../support/dynamo-rules/defects.js';
 import { until } from '../../../support/until.js';
 import { tenure } from '../in-process.js';
-import { type Account, test } from './doctor.js';
+import { Account, test } from './doctor.js';
 
 const NEVER = { safeToRepeat: false };
 const [INDEX] = tableSchema({ index: ONCE_INDEX }).GlobalSecondaryIndexes!;
@@ -41,8 +42,13 @@ test('a new table with the index passes the doctor, and lists only the unknown o
 });
 
 test('an existing table gets the index only from `table create --once-index`, with its earlier keys', async ({
-  account,
+  onTestFinished,
 }) => {
+  // DynamoDB Local fills a new index in the background, which can stall on the engine that all other tests have used.
+  const engine = await launchEngine({});
+  onTestFinished(() => engine.stop());
+  const account = new Account(engine.endpoint);
+  onTestFinished(async () => void (await Promise.all(account.cleanups.map((cleanup) => cleanup()))));
   const { client, table } = account;
   await account.createTables();
   await block(onceOf(account, 'earlier'));
