@@ -10,6 +10,7 @@ const EXPECTED: readonly RegExp[] = [
   /^entries\/[\w-]+\.c?js$/,
   /^dist\/if-this-is-missing-[\w-]+\.js$/,
   /^dist\/templates\/[a-z-]+\.(zip|(terraform|cloudformation)\.json)$/,
+  /^dist\/bin\/(help|version)\.txt$/,
   /^dist\/cjs\/package\.json$/,
   /^dist\/(cjs\/)?lib\/chunks\/[\w-]+\.js(\.map)?$/,
   /^(package\.json|README\.md|LICENSE|CHANGELOG\.md|CONTRIBUTING\.md|SECURITY\.md)$/,
@@ -41,6 +42,8 @@ export function checkContents(checks: Checks, { files }: Packed, clone: string):
   const entries = [
     'dist/lib/index.js',
     'dist/bin/tenure.js',
+    'dist/bin/help.txt',
+    'dist/bin/version.txt',
     'dist/lib/cells/zookeeper/snapshot-program.js',
     'dist/lib/cells/etcd/etcd-snapshot-program.js',
     'dist/lib/cells/registry/registry-snapshot-program.js',
