@@ -17,15 +17,14 @@ export interface Price {
 
 const poolsOf = (input: string): number => input.match(/\bpool: /g)?.length ?? 0;
 
-const FAILING_LANES = {
-  family: 'surrounded apps',
-  example: 1,
-  reason: 'Each pool has the alarm lanesFailing, without which a broken worker looks healthy.',
-  heading: 'Shards and discovery',
-};
+function failingLanes(family: string, example: number): Price[] {
+  const reason = 'Each pool has the alarm lanesFailing, without which a broken worker looks healthy.';
+  const price = { family, example, reason, heading: 'Shards and discovery' };
+  return [
+    { ...price, facts: ['alarms', 'billed alarm metrics', 'custom metrics that are read'], allowance: poolsOf },
+    // An alarm that notifies a function also needs the permission to invoke it.
+    { ...price, facts: ['resources'], allowance: (input) => 2 * poolsOf(input) },
+  ];
+}
 
-export const PRICES: readonly Price[] = [
-  { ...FAILING_LANES, facts: ['alarms', 'billed alarm metrics', 'custom metrics that are read'], allowance: poolsOf },
-  // An alarm that notifies a function also needs the permission to invoke it.
-  { ...FAILING_LANES, facts: ['resources'], allowance: (input) => 2 * poolsOf(input) },
-];
+export const PRICES: readonly Price[] = [...failingLanes('apps', 5), ...failingLanes('surrounded apps', 1)];
