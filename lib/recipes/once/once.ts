@@ -26,6 +26,7 @@ import { type AsJson, encodeResult, hashOfInput } from './json.js';
 import type { OnceLease } from './lease.js';
 import { replaceTry } from './operator.js';
 import { Try } from './perform.js';
+import { withOnceLimit } from './request-limit.js';
 import { waitToStart } from './start.js';
 import { type OnceStatus, onceStatusOf } from './status.js';
 import { type OnceKey, unknownKeys } from './unknown-keys.js';
@@ -92,7 +93,7 @@ export class Once {
     const context = recipeContext('A Once', options, ['key', 'id', 'leaseMs', 'maxHoldMs', 'retentionMs'], effects);
     const { retentionMs } = options;
     if (retentionMs !== undefined) checkMs('retentionMs', retentionMs, DAY_MS, 3_650 * DAY_MS);
-    this.#item = new OnceItem(context, retentionMs);
+    this.#item = new OnceItem(withOnceLimit(context), retentionMs);
   }
 
   /**

@@ -4,9 +4,10 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { sleep } from '../../../lib/base/clock.js';
 import { Limiter } from '../../../lib/base/limiter.js';
 import { recipeContext } from '../../../lib/recipes/context.js';
-import { Once } from '../../../lib/recipes/index.js';
+import { Mutex, Once } from '../../../lib/recipes/index.js';
 import { OnceItem } from '../../../lib/recipes/once/item.js';
 import { OPTIONS, RecipeSimulation } from '../../support/simulation/recipes/simulation.js';
+import { until } from '../../support/until.js';
 
 const NEVER = { safeToRepeat: false };
 const throttled = () => Promise.reject(new ProvisionedThroughputExceededException({ message: 'Rate', $metadata: {} }));
@@ -131,7 +132,7 @@ test('a wait that is cancelled while writes are throttled ends within a second, 
   expect(await sim.answer(once('a').run(() => 'paid', NEVER))).toBe('paid');
 });
 
-test("requests wait for the client's limit, where results go first", async () => {
+test('requests wait for their limit, where results go first', async () => {
   const sim = new RecipeSimulation(1);
   const { effects } = sim.start();
   const context = recipeContext('A Once', { ...OPTIONS, key: 'a' }, ['key', 'leaseMs'], effects);
@@ -142,4 +143,26 @@ test("requests wait for the client's limit, where results go first", async () =>
   const result = item.end(ownership, item.done({})).then(() => ended.push('result'));
   await sim.answer(Promise.all([...reads, result]));
   expect(ended, 'a result goes first').toEqual(['first', 'result', 'second']);
+});
+
+test('a batch of keys has a bounded number of requests in flight, and does not hold up a lock', async () => {
+  const [answered, stop] = [Promise.withResolvers(), new AbortController()];
+  const asked = new Set<string>();
+  const send = ({ input }) => {
+    asked.add(input.Key.pk.S);
+    return answered.promise;
+  };
+  const options = { ...OPTIONS, client: { send } as never, onError() {} };
+  const signal = () => AbortSignal.any([stop.signal]);
+  const calls = Array.from({ length: 1_000 }, (_, n) =>
+    new Once({ ...options, key: `mail-${n}` }).run(expect.unreachable, { ...NEVER, signal: signal() }),
+  );
+  calls.push(new Mutex({ ...options, key: 'beside' }).run(expect.unreachable, { signal: signal() }));
+  onTestFinished(async () => {
+    stop.abort();
+    answered.resolve({});
+    await Promise.allSettled(calls);
+  });
+  await until('the requests are sent', () => asked.size > 0);
+  expect([asked.size, [...asked].some((key) => key.endsWith('beside'))]).toEqual([192 + 1, true]);
 });
