@@ -71,7 +71,8 @@ export class ReleaseTask extends Error {
 }
 
 /** For a thrown value that asks for a release, the delay in ms if it has one. */
-export const postponedMs = (thrown: unknown): number | undefined => (thrown as { [POSTPONED]?: number })[POSTPONED];
+export const postponedMs = (thrown: unknown): number | undefined =>
+  nextTryOf(thrown) === 'release' ? (thrown as { [POSTPONED]?: number })[POSTPONED] : undefined;
 
 /** The request in a thrown value: no retry, a release, a delay in ms, or nothing. */
 export function nextTryOf(thrown: unknown): 'never' | 'release' | number | undefined {

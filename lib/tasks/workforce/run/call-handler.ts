@@ -1,7 +1,7 @@
 /** Calls a task's handler, tells it when to stop, and reports how the call has ended. It previews the outcome only for the hooks. */
 import { firstOf, Latch, type ReadonlyLatch } from '../../../base/latch.js';
 import type { PoolContext } from '../pool/context.js';
-import { ReleaseTask } from '../pool/handler-errors.js';
+import { postponedMs, ReleaseTask } from '../pool/handler-errors.js';
 import { aroundHandler } from '../pool/instrumentation.js';
 import { workSignal } from '../pool/work-signal.js';
 import type { TaskFence } from '../store/task-fence.js';
@@ -25,7 +25,7 @@ export interface HandlerCall extends HandlerOptions {
   readonly context: PoolContext;
   readonly claim: RunningClaim;
   readonly fence: TaskFence;
-  /** Aborts the handler's signal. The call sets it when the handler must stop, or has thrown. */
+  /** Aborts the handler's signal. The call sets it when the handler must stop, or has failed. */
   readonly mustStop: Latch;
   /** The call sets it when the handler has returned, has thrown or is no longer awaited. */
   readonly returned: Latch;
@@ -60,8 +60,9 @@ export async function callHandler(call: HandlerCall): Promise<TryFacts & { reado
   const facts = await aroundHandler(context.fullName, task, run, (facts) => throwUnlessDone(claim, facts));
   const durationMs = clock.now().mono - startedAt;
   returned.set();
-  // A try that has failed stops too, or its other branches would work beside the next try.
-  if (facts.ending.is === 'threw') mustStop.set();
+  // A try that has failed stops too, or its other branches would work beside the next try. A postponement is no failure:
+  // its handler may have started work that the next start looks for.
+  if (facts.ending.is === 'threw' && postponedMs(facts.ending.error) === undefined) mustStop.set();
   // A branch that the handler has not awaited may have used the fence meanwhile.
   return { ...facts, transaction: transaction(), durationMs };
 }

@@ -1,7 +1,7 @@
 /** The workforce's API: submitting, waiting, cancelling, and errors for invalid input. */
 
 import { describe, expect, test, vi } from 'vitest';
-import { Workforce, type WorkforceOptions } from '../../../../lib/tasks/workforce/index.js';
+import { PostponeError, Workforce, type WorkforceOptions } from '../../../../lib/tasks/workforce/index.js';
 import type { Handler, Task } from '../../../../lib/tasks/workforce/run/handler.js';
 import type { SubmitOptions } from '../../../../lib/tasks/workforce/submit/submission.js';
 import { keysOfOneLane } from '../../../support/simulation/tasks/workforce/setup.js';
@@ -136,7 +136,7 @@ test('an attempt fails at its time limit whatever its handler does, and its grou
   expect(await within(pool.result('quick'))).toMatchObject({ value: 'done by a' });
 });
 
-test("a try's signal aborts after a throw, before the next try starts, but not after a return", async () => {
+test("a try's signal aborts after a failure, before the next try starts, but not after a postponement or a return", async () => {
   const world = new WorkforceSimulation(1);
   const hand = world.addWorker('a');
   await world.until('every lane has an owner', () => world.isOwned());
@@ -145,13 +145,14 @@ test("a try's signal aborts after a throw, before the next try starts, but not a
   let firstTry: unknown;
   hand.pool.work(hand.membership!, (task) => {
     tries.push(task);
-    if (task.tries === 0) throw new Error('one branch has failed');
+    if (task.tries === 0) return Promise.reject(); // without any error to look into
     firstTry = [tries[0]!.signal.aborted, tries[0]!.remainingMs()];
+    if (tries.length === 2) throw new PostponeError(1_000);
     return 'done by a';
   });
   const { key } = await world.answer(hand.pool.submit({ isPlain: true }));
   expect(await world.answer(hand.pool.result(key))).toMatchObject({ state: 'done' });
-  expect([firstTry, tries[1]!.signal.aborted]).toEqual([[true, 0], false]);
+  expect([firstTry, tries[1]!.signal.aborted, tries[2]!.signal.aborted]).toEqual([[true, 0], false, false]);
 });
 
 test('the error for a delay says what to write, if rounding would correct it', async () => {
