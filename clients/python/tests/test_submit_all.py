@@ -97,6 +97,11 @@ def test_a_refusal_stops_the_list() -> None:
     assert len(refusals) >= 100 - 32
 
 
+def test_the_agent_refuses_nan_as_it_does_for_one_task() -> None:
+    with pytest.raises(Problem, match="JSON"):
+        Pool(os.environ["ELECTION_API"], "shop/nan").submit_all({"a": float("nan")})
+
+
 def test_ctrl_c_stops_the_list() -> None:
     pool, sent, resumed = Pool(front(batch=[NO_ROUTE]), "shop/sums"), [], threading.Event()
     main, before = threading.get_ident(), set(threading.enumerate())

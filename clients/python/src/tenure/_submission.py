@@ -35,7 +35,7 @@ def _batches_of(payloads: Mapping[str, Any]) -> Iterator[list[dict[str, Any]]]:
     batch: list[dict[str, Any]] = []
     size = 0
     for key, payload in payloads.items():
-        text = json.dumps(payload, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
+        text = json.dumps(payload, ensure_ascii=False, separators=(",", ":"))
         task = {"key": key, "payloadJson": text}
         task_size = len(json.dumps(task)) + 2
         if batch and (len(batch) == _MAX_BATCH_TASKS or size + task_size > _MAX_BATCH_BYTES):
