@@ -184,7 +184,7 @@ export class Cluster implements AsyncDisposable {
   /**
    * Picks a member for the next request, round-robin by default. Skips members that are not `up`, have missed two
    * heartbeats, failed in the last 10 s, or do not answer their peers. If that excludes everyone, it picks among
-   * those that are `up` and send heartbeats, and only then among the rest. It never picks a member that is `down`.
+   * those that send heartbeats and are not `starting`, and only then among the rest. It never picks one that is `down`.
    * The member list is cached for `renewMs`. A change reaches it sooner if this instance has joined with `wake`, or has
    * yielded the change from {@link watch}.
    *
