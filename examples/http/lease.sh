@@ -4,8 +4,8 @@
 #   lease.sh http://127.0.0.1:7654 billing worker-1 ./charge-invoices.sh
 #
 # It waits for the lease, runs the command with TENURE_TERM (the fencing token) and TENURE_ATTEMPT in its environment, sends
-# the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command's
-# process group gets TERM. So does the rest of its session, unless the command handles TERM. All get KILL at the end of the lease.
+# the heartbeats, and resigns when the command has ended. When the lease is about to expire, or is lost, the command gets
+# TERM. Once it has exited, so does each process that it has left in its session. All get KILL at the end of the lease.
 # After TERM or a hand-over, heartbeats continue for up to 25 s while the command finishes.
 # TENURE_FENCE is an item for TransactWriteItems, as JSON. Send such transactions one at a time, and repeat one that only
 # TransactionConflict has cancelled. The lease API's transient errors are reported, and retried with a backoff.
@@ -207,10 +207,9 @@ live_groups() {
   cat /proc/[0-9]*/stat 2>/dev/null | LC_ALL=C sed -n "s/.*) [^Z] [0-9]* \([0-9]*\) $command [^)]*\$/\1/p" | sort -u
 }
 has_leftovers() { [ -n "$(live_groups)" ]; }
-# The group exists only once setsid has run.
-signal_command() { kill "-$1" "-$command" 2>/dev/null || kill "-$1" "$command" 2>/dev/null; }
 signal_groups() { for group in $(live_groups); do kill "-$1" "-$group" 2>/dev/null; done; }
-kill_session() { signal_command KILL; signal_groups KILL; }'
+# The group exists only once setsid has run.
+kill_session() { kill -KILL "-$command" 2>/dev/null || kill -KILL "$command" 2>/dev/null; signal_groups KILL; }'
 eval "$session_functions"
 # shellcheck disable=SC2016
 setsid sh -c "$session_functions"'
@@ -227,12 +226,11 @@ while :; do
   [ -z "$exited" ] || has_leftovers || break
   if [ -z "$why" ] && [ "$age" -ge $((hold_ms - step_down_ms)) ]; then why=expired; fi
   if [ -n "$why" ] && [ -z "$asked" ]; then
-    # A command that handles TERM passes it on, and a second one would cut its children's graceful stop short.
-    grep -q '^SigCgt:.*[4-7c-f]...$' "/proc/$command/status" 2>/dev/null || owes_term=yes
-    signal_command TERM
-    asked=$mono
+    # A command that handles TERM may let its children finish, or pass the signal on.
+    [ -n "$exited" ] || kill -TERM "$command" 2>/dev/null
+    asked=$mono owes_term=yes
   fi
-  if [ -n "$owes_term" ] && [ -n "$exited" ] && ! live_groups | grep -qx "$command"; then
+  if [ -n "$owes_term" ] && [ -n "$exited" ]; then
     signal_groups TERM
     owes_term=
   fi

@@ -109,6 +109,7 @@ describe.concurrent('lease.sh', () => {
   describe.for([
     ['in its process group', `${PROGRAM}; :`],
     ['in another process group', `timeout 150 ${PROGRAM}; :`],
+    ["under bash's trap for EXIT", `exec bash -c 'trap : EXIT; timeout 150 "$@"; :' bash ${PROGRAM}`],
   ] as const)("with a script's program %s", ([, script]) => {
     test('ends the program before it gives up the lease', async ({ scene }) => {
       const a = lease(scene, (await agentHost(scene)).url, 'a', script);
@@ -124,6 +125,18 @@ describe.concurrent('lease.sh', () => {
       a.child.kill('SIGKILL');
       await until('its end', () => hasEnded(pid!));
     });
+  });
+
+  test('lets a command that handles the signal finish its batch', async ({ scene }) => {
+    const batch = `sh -c 'echo batch works; read -r _ <&6; echo batch is done'`;
+    const script = `exec 6<&0; trap 'echo stopping' TERM; ${batch} & wait; wait`;
+    const a = lease(scene, (await agentHost(scene)).url, 'a', script);
+    await a.waitFor('works');
+    a.child.kill('SIGTERM');
+    await a.waitFor('stopping');
+    a.child.stdin!.end('\n');
+    await a.waitFor('is over');
+    expect(a.output).toMatch(/batch is done.*is over/s);
   });
 
   test('signals neither the processes of its caller nor a daemon of its command', async ({ scene }) => {
