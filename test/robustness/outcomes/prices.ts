@@ -27,4 +27,15 @@ function failingLanes(family: string, example: number): Price[] {
   ];
 }
 
-export const PRICES: readonly Price[] = [...failingLanes('apps', 5), ...failingLanes('surrounded apps', 1)];
+export const PRICES: readonly Price[] = [
+  ...failingLanes('apps', 5),
+  ...failingLanes('surrounded apps', 1),
+  {
+    family: 'leaderOnly()',
+    example: 31,
+    facts: ['requests for each trigger with a good run'],
+    allowance: (input) => (/ and hangs(;|$)/.test(input) ? 60 : 0),
+    reason: 'A function whose work is slow to stop gives notice, so the next one polls faster for its release.',
+    heading: 'Upgrading from 0.15',
+  },
+];
