@@ -75,7 +75,8 @@ export function mixedTasks(inputs: Inputs, cause: 'faults' | 'neighbours'): Work
 
   return {
     text: [textOfPool(settings), ...batches.map(({ text }) => text), textOf(faults)].join('; '),
-    runs: 2,
+    // Chance decides which healthy tasks run beside a crash, and the guarantees allow those to become dead.
+    runs: neighbours[0]?.plans[0]?.trouble === 'crashes once' ? 3 : 2,
     async run(world) {
       const plans = batches.flatMap((batch) => batch.plans);
       const pool = new Pool(world, settings, plans);
