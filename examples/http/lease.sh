@@ -245,7 +245,7 @@ while :; do
     *) renews= ;;
   esac
   # A request must end before the command's next signal is due.
-  [ -n "$asked" ] && left_ms=$((hold_ms - age)) || left_ms=$((hold_ms - step_down_ms - age))
+  [ -n "$asked" ] && [ -z "$owes_term" ] && left_ms=$((hold_ms - age)) || left_ms=$((hold_ms - step_down_ms - age))
   if [ -n "$renews" ] && [ "$mono" -ge "$next_mono" ] && [ $left_ms -gt 0 ]; then
     heartbeat $((left_ms < timeout_ms ? left_ms : timeout_ms)) && delay_ms=$renew_ms
     next_mono=$((sent_mono + delay_ms))

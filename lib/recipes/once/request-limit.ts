@@ -11,11 +11,13 @@ import type { RecipeContext } from '../context.js';
 /** In total, and for reads and starts. The rest is kept for heartbeats and results. A slow read can take a second socket. */
 const IN_FLIGHT = { max: 256, others: 192 };
 
-/** By the limiter of the locks, which stands for the client and the table. */
-const limiters = new WeakMap<Limiter, Limiter>();
+/** By the application's client, or by the clock of a process that has the default client, and then by table. */
+const limiters = new WeakMap<object, Map<string, Limiter>>();
 
 export function withOnceLimit(context: RecipeContext): RecipeContext {
-  const limiter = limiters.get(context.limiter) ?? new Limiter(IN_FLIGHT.max, IN_FLIGHT.others);
-  limiters.set(context.limiter, limiter);
+  const { clock, givenClient = clock, tableName } = context;
+  const byTable = limiters.get(givenClient) ?? new Map<string, Limiter>();
+  const limiter = byTable.get(tableName) ?? new Limiter(IN_FLIGHT.max, IN_FLIGHT.others);
+  limiters.set(givenClient, byTable.set(tableName, limiter));
   return { ...context, limiter };
 }

@@ -155,7 +155,10 @@ test('a batch of keys has a bounded number of requests in flight, and does not h
   const options = { ...OPTIONS, client: { send } as never, onError() {} };
   const signal = () => AbortSignal.any([stop.signal]);
   const calls = Array.from({ length: 1_000 }, (_, n) =>
-    new Once({ ...options, key: `mail-${n}` }).run(expect.unreachable, { ...NEVER, signal: signal() }),
+    new Once({ ...options, key: `mail-${n}`, leaseMs: n % 2 === 0 ? 10_000 : 5_000 }).run(expect.unreachable, {
+      ...NEVER,
+      signal: signal(),
+    }),
   );
   calls.push(new Mutex({ ...options, key: 'beside' }).run(expect.unreachable, { signal: signal() }));
   onTestFinished(async () => {

@@ -15,9 +15,9 @@ export interface Task<Payload = unknown> extends TraceContext {
   /**
    * Aborts when the task is cancelled or times out, when a closing worker's grace period ends, or when this worker has lost
    * the task or is about to. Stop then, by returning or throwing: neither completes the task. It also aborts after the
-   * handler has thrown, so that nothing of this try goes on beside the next. Reading it checks the clock,
-   * so it is accurate even right after the event loop was blocked. A handler that never reads this property, not even by
-   * destructuring or spreading the task, is taken to have finished when it returns.
+   * handler has thrown anything but a `PostponeError`, so that nothing of a failed try goes on beside the next. Reading it
+   * checks the clock, so it is accurate even right after the event loop was blocked. A handler that never reads this
+   * property, not even by destructuring or spreading the task, is taken to have finished when it returns.
    */
   readonly signal: AbortSignal;
   /** Protects your writes against a stalled worker that does not know that it has lost the task. */

@@ -146,7 +146,7 @@ test("a try's signal aborts after a failure, before the next try starts, but not
   hand.pool.work(hand.membership!, (task) => {
     tries.push(task);
     if (task.tries === 0) return Promise.reject(); // without any error to look into
-    firstTry = [tries[0]!.signal.aborted, tries[0]!.remainingMs()];
+    firstTry ??= [tries[0]!.signal.aborted, tries[0]!.remainingMs()];
     if (tries.length === 2) throw new PostponeError(1_000);
     return 'done by a';
   });
