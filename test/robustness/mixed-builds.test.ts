@@ -115,8 +115,8 @@ describe('the last release and the current build in one election', () => {
     const timeline = samples.sort((a, b) => a.atMs - b.atMs).map(({ term, index }) => `term ${term} by ${index}`);
     const leaders = [ada, ben, ada, cleo, dan, next].map((one, index) => `term ${index + 1} by ${all.indexOf(one)}`);
     expect(timeline.filter((entry, index) => entry !== timeline[index - 1])).toEqual(leaders);
-    // Of the paused and the revoked leader, one is of the current build, which reports a lost lease once.
-    const loss = new RegExp(`^LeadershipLost: .* term ${second === 'current' ? 4 : 5} of `);
-    expect(all.flatMap((one) => one.all('error'))).toEqual([expect.stringMatching(loss)]);
+    // The paused and the revoked leader each report their lost lease once.
+    const losses = [4, 5].map((term) => expect.stringMatching(new RegExp(`^LeadershipLost: .* term ${term} of `)));
+    expect(all.flatMap((one) => one.all('error'))).toEqual(losses);
   });
 });
