@@ -8,7 +8,7 @@ import { DeleteItemCommand, TransactWriteItemsCommand } from '@aws-sdk/client-dy
 import { GetCommand, PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb';
 import zookeeper from 'node-zookeeper-client';
 import type { LeaderStatus, TenureError } from 'tenure';
-import { beforeAll, describe, expect, inject, type TestContext, test, vi } from 'vitest';
+import { beforeAll, beforeEach, describe, expect, inject, type TestContext, test, vi } from 'vitest';
 import { Limiter } from '../../lib/base/limiter.js';
 import { engineEnv } from '../../lib/local/engine/engine.js';
 import { built } from '../support/built.js';
@@ -427,9 +427,13 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
     });
   }
 
-  if (hasSnapshot(release, 'cell')) {
-    test('a cell in a table keeps its session, nodes and counters', async (context) => {
-      await gatewayTurn(context);
+  if (!hasSnapshot(release, 'cell')) return;
+
+  describe('on a gateway', () => {
+    // The queue grows with each release, so the wait has no time limit. Each test that is ahead has its own.
+    beforeEach(gatewayTurn, 0);
+
+    test('a cell in a table keeps its session, nodes and counters', async () => {
       await continueCell(current.build, readSnapshot(release, 'cell'), [
         '--cell',
         'shop',
@@ -438,8 +442,7 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       ]);
     });
 
-    test('a cell in a file keeps its session, nodes and counters', async (context) => {
-      await gatewayTurn(context);
+    test('a cell in a file keeps its session, nodes and counters', async () => {
       const folder = mkdtempSync(join(tmpdir(), 'file-'));
       for (const name of readdirSync(snapshotPath(release, 'file'))) {
         writeFileSync(
@@ -451,92 +454,91 @@ describe.concurrent.each(releases())('taking over from the dead processes of rel
       const continued = await continueCell(current.build, readSnapshot(release, 'file'), flags);
       await continueCell(current.build, continued, flags); // the new writes are in the file too
     });
-  }
 
-  /** Starts a gateway on the stored cell, and compares its answers with those of the release. */
-  async function openHttpCell(name: HttpCellName, context: TestContext) {
-    await gatewayTurn(context);
-    const gateway = await startHttpGateway(current.build, name, current.tables.cells);
-    context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
-    const stored: Answers = readSnapshot(release, name);
-    expect(changedValues(stored, await gateway.read())).toEqual([]);
-    return { call: gateway.call, stored };
-  }
-
-  if (hasSnapshot(release, 'etcd')) {
-    test('an etcd cell keeps its keys, history and leases, and continues with the next revision', async (context) => {
-      const { call, stored } = await openHttpCell('etcd', context);
-      const { header } = await etcdPut(call, '/next', '');
-      expect(Number(header.revision)).toBe(Number(stored.revision) + 1);
-    });
-
-    test('a registry keeps its values, sessions, services and instances, and its locks stay held', async (context) => {
-      const { call } = await openHttpCell('registry', context);
-      const { ID } = await call('PUT', '/v1/session/create', { NodeChecks: [] });
-      const acquire = (key: string) => call('PUT', `/v1/kv/app/${key}?acquire=${ID}`, '');
-      expect([await acquire('before/lock'), await acquire('after/lock'), await acquire('free')]).toEqual([
-        false,
-        false,
-        true,
-      ]);
-    });
-  }
-
-  if (hasSnapshot(release, 'etcd-2')) {
-    test('an etcd cell keeps its users and roles, and still requires a login', async (context) => {
-      const { call } = await openHttpCell('etcd-2', context);
-      await expect(etcdPut(call, '/next', '')).rejects.toThrow('user name is empty');
-    });
-
-    test('a registry keeps its gRPC checks', async (context) => {
-      const { stored } = await openHttpCell('registry-2', context);
-      expect(stored.checks).toMatchObject([{ Type: 'grpc' }, { Type: 'grpc' }]);
-    });
-  }
-
-  if (hasSnapshot(release, 'delta')) {
-    test('a cell whose snapshot is a delta keeps the rows that only its sources have', async (context) => {
-      const { call } = await openHttpCell('delta', context);
-      expect(await call('PUT', '/v1/kv/app/next', '')).toBe(true);
-    });
-  }
-
-  if (hasSnapshot(release, 'fallback')) {
-    test('a cell that has lost a chunk of its snapshot keeps the rows that only its fallback has', async (context) => {
-      const { client, tables } = current;
-      const pointer = await findCellItem(client, tables.cells, 'fallback', 'snapshot');
-      const [source] = JSON.parse(pointer!.sources!.S!);
-      const Key = { pk: { S: `snap#fallback#${source.id}#0` }, sk: { S: 'chunk' } };
-      const lost = await client.send(new DeleteItemCommand({ TableName: tables.cells, Key, ReturnValues: 'ALL_OLD' }));
-      expect(lost.Attributes).toBeDefined();
-
-      // The log has wrapped since the fallback, so the latest writes are lost.
-      const line = 'cell restore --cell fallback --accept-loss';
-      expect((await runCommands(current, [line]))[line]).toMatchObject({ exitCode: 0 });
-      await gatewayTurn(context);
-      const gateway = await startHttpGateway(current.build, 'fallback', tables.cells);
+    /** Starts a gateway on the stored cell, and compares its answers with those of the release. */
+    async function openHttpCell(name: HttpCellName, context: TestContext) {
+      const gateway = await startHttpGateway(current.build, name, current.tables.cells);
       context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
-      expect(await gateway.call('GET', '/v1/kv/app/cold')).toMatchObject([{ Value: btoa(COLD_VALUE) }]);
-    });
-  }
+      const stored: Answers = readSnapshot(release, name);
+      expect(changedValues(stored, await gateway.read())).toEqual([]);
+      return { call: gateway.call, stored };
+    }
 
-  if (hasSnapshot(release, 'rescued')) {
-    test('`cell repair` continues a cell from the state that its gateway saved in a new table', async (context) => {
-      // A state of release 0.5 cannot prove that it lacks no write, so its repair is a restore, which needs consent.
-      const isRestore = release === commitOf('0.5');
-      const line = `cell repair --cell rescued${isRestore ? ' --accept-loss' : ''}`;
-      const outputs = await runCommands(current, [line]);
-      expect(outputs[line]).toMatchObject({ exitCode: 0, json: { continued: { absent: 0 } } });
-      await gatewayTurn(context);
-      const gateway = await startHttpGateway(current.build, 'rescued', current.tables.cells);
-      context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
-      type Keys = { kvs: { lease?: string }[]; header: { revision: string } };
-      const stored: { keys: Keys; revision: number } = readSnapshot(release, 'rescued');
-      const { kvs, header }: Keys = await gateway.call('POST', '/v3/kv/range', { key: 'AA==', range_end: 'AA==' });
-      expect(kvs).toEqual(stored.keys.kvs.filter(({ lease }) => !isRestore || lease === undefined));
-      expect(Number(header.revision) - stored.revision).toEqual(isRestore ? expect.toSatisfy((n) => n > 1e9) : 1e6);
-    });
-  }
+    if (hasSnapshot(release, 'etcd')) {
+      test('an etcd cell keeps its keys, history and leases, and continues with the next revision', async (context) => {
+        const { call, stored } = await openHttpCell('etcd', context);
+        const { header } = await etcdPut(call, '/next', '');
+        expect(Number(header.revision)).toBe(Number(stored.revision) + 1);
+      });
+
+      test('a registry keeps its values, sessions, services and instances, and its locks stay held', async (context) => {
+        const { call } = await openHttpCell('registry', context);
+        const { ID } = await call('PUT', '/v1/session/create', { NodeChecks: [] });
+        const acquire = (key: string) => call('PUT', `/v1/kv/app/${key}?acquire=${ID}`, '');
+        expect([await acquire('before/lock'), await acquire('after/lock'), await acquire('free')]).toEqual([
+          false,
+          false,
+          true,
+        ]);
+      });
+    }
+
+    if (hasSnapshot(release, 'etcd-2')) {
+      test('an etcd cell keeps its users and roles, and still requires a login', async (context) => {
+        const { call } = await openHttpCell('etcd-2', context);
+        await expect(etcdPut(call, '/next', '')).rejects.toThrow('user name is empty');
+      });
+
+      test('a registry keeps its gRPC checks', async (context) => {
+        const { stored } = await openHttpCell('registry-2', context);
+        expect(stored.checks).toMatchObject([{ Type: 'grpc' }, { Type: 'grpc' }]);
+      });
+    }
+
+    if (hasSnapshot(release, 'delta')) {
+      test('a cell whose snapshot is a delta keeps the rows that only its sources have', async (context) => {
+        const { call } = await openHttpCell('delta', context);
+        expect(await call('PUT', '/v1/kv/app/next', '')).toBe(true);
+      });
+    }
+
+    if (hasSnapshot(release, 'fallback')) {
+      test('a cell that has lost a chunk of its snapshot keeps the rows that only its fallback has', async (context) => {
+        const { client, tables } = current;
+        const pointer = await findCellItem(client, tables.cells, 'fallback', 'snapshot');
+        const [source] = JSON.parse(pointer!.sources!.S!);
+        const Key = { pk: { S: `snap#fallback#${source.id}#0` }, sk: { S: 'chunk' } };
+        const lost = await client.send(
+          new DeleteItemCommand({ TableName: tables.cells, Key, ReturnValues: 'ALL_OLD' }),
+        );
+        expect(lost.Attributes).toBeDefined();
+
+        // The log has wrapped since the fallback, so the latest writes are lost.
+        const line = 'cell restore --cell fallback --accept-loss';
+        expect((await runCommands(current, [line]))[line]).toMatchObject({ exitCode: 0 });
+        const gateway = await startHttpGateway(current.build, 'fallback', tables.cells);
+        context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
+        expect(await gateway.call('GET', '/v1/kv/app/cold')).toMatchObject([{ Value: btoa(COLD_VALUE) }]);
+      });
+    }
+
+    if (hasSnapshot(release, 'rescued')) {
+      test('`cell repair` continues a cell from the state that its gateway saved in a new table', async (context) => {
+        // A state of release 0.5 cannot prove that it lacks no write, so its repair is a restore, which needs consent.
+        const isRestore = release === commitOf('0.5');
+        const line = `cell repair --cell rescued${isRestore ? ' --accept-loss' : ''}`;
+        const outputs = await runCommands(current, [line]);
+        expect(outputs[line]).toMatchObject({ exitCode: 0, json: { continued: { absent: 0 } } });
+        const gateway = await startHttpGateway(current.build, 'rescued', current.tables.cells);
+        context.onTestFinished(async () => void (await gateway.stop('SIGTERM')));
+        type Keys = { kvs: { lease?: string }[]; header: { revision: string } };
+        const stored: { keys: Keys; revision: number } = readSnapshot(release, 'rescued');
+        const { kvs, header }: Keys = await gateway.call('POST', '/v3/kv/range', { key: 'AA==', range_end: 'AA==' });
+        expect(kvs).toEqual(stored.keys.kvs.filter(({ lease }) => !isRestore || lease === undefined));
+        expect(Number(header.revision) - stored.revision).toEqual(isRestore ? expect.toSatisfy((n) => n > 1e9) : 1e6);
+      });
+    }
+  });
 });
 
 /** Resumes the stored session, compares the whole tree, and adds a node. */
