@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import type { Command } from 'commander';
-import { expect, inject, test } from 'vitest';
+import { beforeAll, expect, inject, test } from 'vitest';
 import { etcdProtocol } from '../../../lib/cells/etcd/protocol.js';
 import { startGateway } from '../../../lib/cells/gateway/gateway.js';
 import { makeProgram } from '../../../lib/cli/program.js';
@@ -429,13 +429,14 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   simulate: after(nothing, 'simulate --candidates 1'),
   'table print': after(nothing, 'table print'),
   'cell image': (account) => start(account, `cell image ${folderOf(account)}`).waitFor('Wrote'),
-  template: async (account) => {
-    await writeTemplates(join(inject('builtPackage'), 'dist')); // no other test needs them in the build
-    await start(account, `template locks --format terraform --out ${folderOf(account)}`).waitFor('Wrote');
-  },
+  template: (account) =>
+    start(account, `template locks --format terraform --out ${folderOf(account)}`).waitFor('Wrote'),
   completion: after(nothing, 'completion bash'),
   version: after(nothing, 'version'),
 };
+
+// No other test needs them in the build. They take longer to build than any scenario takes to run.
+beforeAll(() => writeTemplates(join(inject('builtPackage'), 'dist')));
 
 const leavesOf = (command: Command): string[] =>
   command.commands.flatMap((one) =>
