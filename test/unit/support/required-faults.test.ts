@@ -58,6 +58,7 @@ test('an optional rule need not choose a fault', () => {
   required(optional(() => undefined));
 });
 
+// The failure is the behaviour under test, so `fails` runs this test and requires it to fail.
 test.fails('a test fails if it ends without its fault', () => {
   required(() => undefined);
 });
