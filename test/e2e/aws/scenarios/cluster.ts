@@ -1,6 +1,7 @@
 /**
- * A deployed cluster. Members are local processes with a role's credentials, and one is killed. Joins and
- * leaves reach the bus, the registrar counts members, and a Lambda worker runs the tasks.
+ * A deployed cluster. Members are local processes with a role's credentials and a guardian. One is killed, and leaves
+ * at once. Another is frozen, as a lost host would be, and leaves only when its lease has expired. Joins and leaves
+ * reach the bus, the registrar counts members, and a Lambda worker runs the tasks.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,6 +18,8 @@ import { REGION } from '../signed.js';
 import { type DeployedApp, deployApp } from './deployed-app.js';
 
 const MEMBER = join(packageRoot(), 'examples', 'cluster', 'member.ts');
+/** The members renew a lease of 10 s every 3 s, so it cannot expire this soon after their last sign of life. */
+const BEFORE_EXPIRY_MS = 6_000;
 
 export const deployCluster = (world: Environment): Promise<DeployedApp> =>
   deployApp(world, 'Tenure-cluster', 'cluster');
@@ -36,16 +39,17 @@ export async function cluster(world: Environment, { stack, outputs }: DeployedAp
     });
     return { group, said: () => readFileSync(log, 'utf8') };
   };
-  const members = ['member-1', 'member-2'].map(start);
+  const [killed, frozen, survivor] = [start('member-1'), start('member-2'), start('member-3')];
   const heard = (type: string) => hearing.heard.filter((event) => event.type === type);
+  const expired = () => heard('Member Left').filter(({ detail }) => detail.why === 'expired');
   const shop = new Cluster({ name: 'shop', tableName: Table, client: cloud.dynamodb, leaseMs: 10_000 });
   const pool = new Workforce({ cluster: shop, name: 'sums', tableName: WorkTable, lanes: 4 });
   try {
-    await until('both members to be announced', () => heard('Member Joined').length === 2);
+    await until('all members to be announced', () => heard('Member Joined').length === 3);
     const counted = (await cloud.invoke<ClusterCounts>(Registrar, {})).result;
-    report.equal('cluster: the function counts both members', [counted.members, counted.isBraked], [2, false]);
+    report.equal('cluster: the function counts all members', [counted.members, counted.isBraked], [3, false]);
 
-    members[0]!.group.child.kill('SIGKILL');
+    killed.group.child.kill('SIGKILL');
     const killedAt = performance.now();
     const keys = await pool.scatter(
       [
@@ -59,24 +63,28 @@ export async function cluster(world: Environment, { stack, outputs }: DeployedAp
     for await (const { value } of pool.gather(keys)) values.push(value);
     report.equal('a function has done the tasks', values, [3, 7, 11]);
 
-    const left = await until('the death to be announced', () =>
-      heard('Member Left').find(({ detail }) => detail.why === 'expired'),
-    );
-    report.time("a killed member's departure is published", left.at - killedAt);
-    report.check('not before its lease had run out', left.at - killedAt > 6_000, left.at - killedAt);
-    await until('the other member to see it', () => members[1]!.said().includes('expired'));
+    const death = await until('the death to be announced', () => expired()[0]);
+    report.time("a killed member's departure is published", death.at - killedAt, BEFORE_EXPIRY_MS);
+
+    frozen.group.child.kill('SIGSTOP');
+    const frozenAt = performance.now();
+    const expiry = await until('the expiry to be announced', () => expired()[1]);
+    report.time("a frozen member's departure is published", expiry.at - frozenAt);
+    report.check('not before its lease had run out', expiry.at - frozenAt > BEFORE_EXPIRY_MS, expiry.at - frozenAt);
+    await until('the last member to see both', () => survivor.said().match(/expired/g)?.length === 2);
     const logGroup = stack.functions.find(({ name }) => name === Registrar)?.logGroup ?? '';
     const isCounted = async () => (await linesOf(cloud.account, logGroup)).some(({ message }) => isMetric(message));
     report.check('the metric Members is in the log', await until('the metric', isCounted));
   } finally {
     await pool.close();
     await shop.close();
-    for (const { group } of members) await group.stop();
+    frozen.group.child.kill('SIGCONT');
+    for (const { group } of [killed, frozen, survivor]) await group.stop();
     await hearing.stop();
   }
 }
 
-/** Whether a line is an EMF metric of two members. */
+/** Whether a line is an EMF metric of three members. */
 function isMetric(message: string): boolean {
-  return /"Dimensions":\[\["Cluster"\][,\]]/.test(message) && /"Members":2\b/.test(message);
+  return /"Dimensions":\[\["Cluster"\][,\]]/.test(message) && /"Members":3\b/.test(message);
 }
