@@ -244,8 +244,9 @@ while :; do
     stopped | yielded) [ $((mono - ${asked:-$mono})) -lt $drain_ms ] && renews=yes || renews= ;;
     *) renews= ;;
   esac
-  # A request must end before the command's next signal is due.
-  [ -n "$asked" ] && [ -z "$owes_term" ] && left_ms=$((hold_ms - age)) || left_ms=$((hold_ms - step_down_ms - age))
+  # A request must end in time for the next signal: TERM shortly before the end of the lease, and then KILL.
+  left_ms=$((hold_ms - step_down_ms - age))
+  [ $left_ms -gt 0 ] || left_ms=$((hold_ms - age))
   if [ -n "$renews" ] && [ "$mono" -ge "$next_mono" ] && [ $left_ms -gt 0 ]; then
     heartbeat $((left_ms < timeout_ms ? left_ms : timeout_ms)) && delay_ms=$renew_ms
     next_mono=$((sent_mono + delay_ms))

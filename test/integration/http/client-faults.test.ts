@@ -19,6 +19,7 @@ with Lease(*sys.argv[1:4]).acquire() as term:
         time.sleep(0.1)`;
 const SHELL = 'echo "$TENURE_FENCE"; while $0; do sleep 0.1; done';
 const forbidden = answer(403, '{"Message":"Forbidden"}');
+const granted = (holdMs: number) => answer(200, JSON.stringify({ term: 1, holdMs }));
 const cutOff =
   (status: number): Fault =>
   (response) =>
@@ -108,6 +109,37 @@ describe.concurrent.for(['Python', 'lease.sh'])('%s', (client) => {
     await write();
     await new Client(host, scene.name, 'next').acquire({ waitMs: 20_000 });
     await expect(write()).rejects.toThrow('ConditionalCheckFailed');
+  });
+});
+
+describe.concurrent('lease.sh, while its stopped command finishes', () => {
+  /**
+   * Starts a command that ignores SIGTERM and exits at the end of its input, but leaves a process behind. The second
+   * heartbeat is due after 12 s, and the step-down begins 4 s before the end of `holdMs`.
+   */
+  async function stopped(scene: Scene, holdMs: number, second: (finish: () => void) => Fault) {
+    const leftover = `sh -c 'trap "sleep 0.5; echo cleaned up; exit" TERM; echo works; while :; do sleep 0.1; done'`;
+    const script = `${leftover} & trap '' TERM; echo ready; cat`;
+    const heartbeat = [granted(holdMs), second(() => a.child.stdin!.end())];
+    const url = await faultyFront(scene, (await agentHost(scene)).url, { faults: { heartbeat } });
+    const a = run(scene, file('lease.sh'), [url, scene.name, 'a', 'sh', '-c', script], { LEASE_MS: '40000' });
+    await Promise.all([a.waitFor('works'), a.waitFor('ready')]);
+    a.child.kill('SIGTERM');
+    return a;
+  }
+
+  test('renews the lease even shortly before its end', async ({ scene }) => {
+    const a = await stopped(scene, 15_900, (finish) => (response) => {
+      granted(40_000)(response);
+      finish();
+    });
+    expect(await a.ended, a.output).toBe(0);
+  });
+
+  test('gives up a hanging heartbeat in time to signal what the command has left', async ({ scene }) => {
+    const a = await stopped(scene, 18_000, (finish) => finish);
+    await a.ended;
+    expect(a.output).toContain('cleaned up');
   });
 });
 
