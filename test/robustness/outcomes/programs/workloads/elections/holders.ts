@@ -2,7 +2,7 @@
 import { Election } from 'tenure';
 import { Mutex } from 'tenure/recipes';
 import { wait } from '../../../../../../lib/base/wait.js';
-import { cost, count, duration, type Workload } from '../harness/family.js';
+import { cost, count, duration, violations, type Workload } from '../harness/family.js';
 import { drawFaults, scheduleFaults, spanOf, textOf } from '../harness/faults.js';
 import { Host, type Start } from '../harness/host.js';
 import { type Inputs, listOf, MINUTE_MS, SECOND_MS, seconds } from '../harness/inputs.js';
@@ -82,7 +82,7 @@ function underFaults(inputs: Inputs, { text, hosts: size, leaseMs, compete }: Co
         'mean time from the death of a holder to the next in s':
           failoverMs === undefined ? undefined : duration(failoverMs, leaseMs / 10),
         'holdings that were interrupted': count(interruptions),
-        'holdings that began beside another': { amount: overlaps },
+        'holdings that began beside another': violations(overlaps),
         'requests a minute': cost(tables.requests / (endMs / MINUTE_MS)),
       };
     },

@@ -7,7 +7,7 @@ import { World } from './world.js';
 const RUNS = 3;
 
 /** An amount of one run, of which less is better, and by how much it may grow. */
-export type Measure = Amount;
+export type Measure = Amount & { readonly isViolation?: boolean };
 /** A measure is undefined if the run had nothing to measure. */
 export type Measures = Record<string, Measure | undefined>;
 
@@ -19,6 +19,8 @@ export interface Workload {
 }
 
 export const count = (amount: number): Measure => ({ amount, factor: 1.5, slack: 1 });
+/** Breaches of a guarantee, which chance does not excuse. */
+export const violations = (amount: number): Measure => ({ amount, isViolation: true });
 export const cost = (amount: number): Measure => ({ amount, factor: 1.25 });
 export const duration = (ms: number, slackMs: number): Measure => ({
   amount: ms / 1_000,
@@ -45,12 +47,13 @@ export function familyOf(seeds: Family['seeds'], generate: (inputs: Inputs, seed
 
 /**
  * The worst run, with the range of all runs added to its slack. So a build is worse only if even its best run exceeds
- * the tolerance around the old build's worst.
+ * the tolerance around the old build's worst. Violations get no slack, so one bad run is enough.
  */
 function worstOf(measures: readonly (Measure | undefined)[]): Fact {
   if (!measures.every((one) => one !== undefined)) return { unmeasured: true };
   const amounts = measures.map(({ amount }) => amount);
-  const { factor = 1, slack = 0 } = measures[0]!;
+  const { factor = 1, slack = 0, isViolation } = measures[0]!;
   const worst = Math.max(...amounts);
+  if (isViolation) return { amount: worst };
   return { amount: worst, factor, slack: slack + worst - Math.min(...amounts) };
 }

@@ -1,5 +1,5 @@
 /** Short and long tasks, some beside tasks that harm their worker, in a pool that meets faults. */
-import { cost, count, duration, type Measures, mean, sum, type Workload } from '../harness/family.js';
+import { cost, count, duration, type Measures, mean, sum, violations, type Workload } from '../harness/family.js';
 import { drawFaults, scheduleFaults, spanOf, textOf } from '../harness/faults.js';
 import { type Inputs, listOf, MINUTE_MS, SECOND_MS, seconds } from '../harness/inputs.js';
 import { LEASE_TABLE, WORK_TABLE } from '../harness/tables.js';
@@ -117,7 +117,7 @@ async function measure(pool: Pool, endMs: number, leaseMs: number): Promise<Meas
   return {
     'healthy tasks given up': { amount: givenUp.length, factor: 1.5 },
     'healthy tasks not done': count(healthy.filter(({ state }) => state !== 'done').length),
-    'tasks lost': { amount: lost.length },
+    'tasks lost': violations(lost.length),
     'repeats of finished healthy tasks': count(sum(healthy.map(({ finishesMs }) => finishesMs.slice(1).length))),
     'starts of troublesome tasks': count(sum(troublesome.map(({ starts }) => starts))),
     'mean delay of a healthy task in s': duration(mean(delaysMs), leaseMs / 2),
