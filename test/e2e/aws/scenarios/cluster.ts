@@ -13,7 +13,7 @@ import { until } from '../../../support/until.js';
 import { Hearing } from '../bus.js';
 import type { Environment } from '../environment.js';
 import { linesOf } from '../logs.js';
-import { startGroup } from '../processes.js';
+import { type Group, startGroup } from '../processes.js';
 import { REGION } from '../signed.js';
 import { type DeployedApp, deployApp } from './deployed-app.js';
 
@@ -41,7 +41,11 @@ export async function cluster(world: Environment, { stack, outputs }: DeployedAp
   };
   const [killed, frozen, survivor] = [start('member-1'), start('member-2'), start('member-3')];
   const heard = (type: string) => hearing.heard.filter((event) => event.type === type);
-  const expired = () => heard('Member Left').filter(({ detail }) => detail.why === 'expired');
+  /** A member's default id contains its process id. */
+  const expiryOf = ({ pid }: Group) =>
+    heard('Member Left').find(
+      ({ detail }) => detail.why === 'expired' && (detail.member as { id: string }).id.includes(`-${pid}-`),
+    );
   const shop = new Cluster({ name: 'shop', tableName: Table, client: cloud.dynamodb, leaseMs: 10_000 });
   const pool = new Workforce({ cluster: shop, name: 'sums', tableName: WorkTable, lanes: 4 });
   try {
@@ -51,6 +55,9 @@ export async function cluster(world: Environment, { stack, outputs }: DeployedAp
 
     killed.group.child.kill('SIGKILL');
     const killedAt = performance.now();
+    const death = await until('the death to be announced', () => expiryOf(killed.group));
+    report.time("a killed member's departure is published", death.at - killedAt, BEFORE_EXPIRY_MS);
+
     const keys = await pool.scatter(
       [
         [1, 2],
@@ -63,12 +70,9 @@ export async function cluster(world: Environment, { stack, outputs }: DeployedAp
     for await (const { value } of pool.gather(keys)) values.push(value);
     report.equal('a function has done the tasks', values, [3, 7, 11]);
 
-    const death = await until('the death to be announced', () => expired()[0]);
-    report.time("a killed member's departure is published", death.at - killedAt, BEFORE_EXPIRY_MS);
-
     frozen.group.child.kill('SIGSTOP');
     const frozenAt = performance.now();
-    const expiry = await until('the expiry to be announced', () => expired()[1]);
+    const expiry = await until('the expiry to be announced', () => expiryOf(frozen.group));
     report.time("a frozen member's departure is published", expiry.at - frozenAt);
     report.check('not before its lease had run out', expiry.at - frozenAt > BEFORE_EXPIRY_MS, expiry.at - frozenAt);
     await until('the last member to see both', () => survivor.said().match(/expired/g)?.length === 2);
