@@ -106,7 +106,7 @@ export class Fence {
    * Writes the items in one transaction, which commits only if no later leader has started its work. Their tables must
    * be in the Region and account of the lease table.
    *
-   * The calls on one fence are sent one at a time, in order, which is about 60 calls a second if the table is 15 ms
+   * The calls on one fence are sent one at a time, in order, which is about 55 calls a second if the table is 15 ms
    * away. For more, put up to 99 items into a call, or pass `groupCommit` if many callers write at once.
    *
    * A transaction that only conflicts have cancelled is repeated for about 5 s, and one that DynamoDB reports as in
