@@ -18,7 +18,7 @@ import { REGION } from '../signed.js';
 import { type DeployedApp, deployApp } from './deployed-app.js';
 
 const MEMBER = join(packageRoot(), 'examples', 'cluster', 'member.ts');
-/** The members renew a lease of 10 s every 3 s, so it cannot expire this soon after their last sign of life. */
+/** The members renew a lease of 10 s every 3 s, so it cannot expire this soon after a member has stopped. */
 const BEFORE_EXPIRY_MS = 6_000;
 
 export const deployCluster = (world: Environment): Promise<DeployedApp> =>
